@@ -146,7 +146,7 @@ groups:
           severity: warning
         annotations:
           summary: The clock of node {{ $labels.node }} differs from the other nodes by {{ $value | humanizeDuration }}.
-          description: Check NTP synchronization on the machine. A single skewed clock does not cause premature deletion, but a second one can.
+          description: Check NTP synchronization on the machine. A single wrong clock moves no job and deletes nothing early, but a second one can.
 
       - alert: OttlaReplicaStalled
         expr: ottla_replica_stalled == 1

@@ -106,6 +106,7 @@ record HostedLeaderJournal(
                     entry.getIndex(),
                     entry.getTerm(),
                     envelope.appendTimeMs(),
+                    envelope.wallTimeMs(),
                     hosted
                         .replica()
                         .state()

@@ -246,7 +246,6 @@ final class Wiring {
       throws IOException {
     List<Path> dataDirectories = configuration.get(Settings.DATA_DIR);
     TemporaryDirectory tempDirectory = TemporaryDirectory.choose(dataDirectories);
-    Clock clock = Clock.systemUTC();
     KafkaAddress kafkaAddress =
         KafkaServerSetup.address(configuration, securitySetup.security().tls());
     Deployment deployment =
@@ -255,7 +254,7 @@ final class Wiring {
                 dataDirectories,
                 new ServerAddress(configuration.get(Settings.HOST), http.port(), kafkaAddress),
                 new SystemDisk(),
-                clock,
+                Clock.systemUTC(),
                 settings,
                 NodeJoin.diskReserve(configuration),
                 configuration.get(Settings.DEV),
@@ -265,7 +264,7 @@ final class Wiring {
     Services services =
         Services.of(
             deployment,
-            clock,
+            deployment.clock(),
             new WebhookClient(endpointPolicy(configuration)),
             SecuritySetup.namedFilters(configuration));
     services

@@ -1,6 +1,7 @@
 package io.ottla.replication;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.FailureListener;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState;
@@ -133,7 +134,7 @@ public final class FakeDivision {
             new SystemDisk(),
             state,
             network.localGroup(spec.number()),
-            InstantSource.system(),
+            GuardedClock.withoutHistory(InstantSource.system()),
             failureListener);
     RaftStorageDirectory directory =
         proxy(
@@ -161,7 +162,7 @@ public final class FakeDivision {
 
   /** Applies an entry of the current term to the replica, at the given index. */
   public CompletableFuture<Message> apply(long index, ByteString payload) {
-    ByteString data = new Envelope(term, -1, 0, 0, payload).toBytes();
+    ByteString data = new Envelope(term, -1, 0, 0, 0, payload).toBytes();
     return replica.applyTransaction(
         TransactionContext.newBuilder()
             .setServerRole(RaftPeerRole.FOLLOWER)

@@ -258,7 +258,7 @@ class JournalScanTest {
 
   /** Serializes an entry in the Ratis segment format: varint length, protobuf message, CRC32C. */
   static byte[] entryBytes(long term, long index, long commitIndex, long stamp, byte[] payload) {
-    Envelope envelope = new Envelope(term, commitIndex, 0, stamp, ByteString.copyFrom(payload));
+    Envelope envelope = new Envelope(term, commitIndex, 0, 0, stamp, ByteString.copyFrom(payload));
     byte[] entry =
         LogEntryProto.newBuilder()
             .setTerm(term)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.CheckpointStore;
 import io.ottla.replication.api.Entry;
@@ -147,7 +148,7 @@ class ReplicaCheckpointsTest {
             directory,
             network,
             disk,
-            InstantSource.system(),
+            GuardedClock.withoutHistory(InstantSource.system()),
             settings,
             true,
             CopyContext.withoutReserve(),
@@ -355,7 +356,7 @@ class ReplicaCheckpointsTest {
     var deadline = new ErasureDeadline(Duration.ofNanos(16));
     var settings = TestCluster.withManualCheckpoints().withErasureDeadline(deadline);
     checkpoints = createCheckpoints(new SystemDisk(), settings);
-    ratis.entryData = new Envelope(1, -1, 0, 0, ByteString.EMPTY).toBytes();
+    ratis.entryData = new Envelope(1, -1, 0, 0, 0, ByteString.EMPTY).toBytes();
     ratis.peerCommitIndexes.put(2, 5L);
     apply(10);
 

@@ -94,7 +94,7 @@ public final class QueueConstraints {
     if (!reducesTime && !reducesSize) {
       return Optional.empty();
     }
-    var query = new LeaderQuery.ScheduledRetention(topic.id(), cluster.clock().millis());
+    var query = new LeaderQuery.ScheduledRetention(topic.id(), cluster.clock().now());
     RequiredRetention required = RequiredRetention.NONE;
     for (int group : new TreeSet<>(topic.groupOfPartition())) {
       ServiceResult<RequiredRetention> ofGroup = cluster.dataGroup(group).queryLeader(query);

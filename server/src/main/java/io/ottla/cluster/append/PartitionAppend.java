@@ -1,12 +1,12 @@
 package io.ottla.cluster.append;
 
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.DueTime;
 import java.nio.ByteBuffer;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,14 +40,12 @@ public record PartitionAppend(
       implements Payload {
     /**
      * Returns these events with their delays converted to due times, which must be done before they
-     * are appended.
-     *
-     * @param clock the cluster's clock, which queues compare due times with
+     * are appended. May block; see {@link GuardedClock#confirmedWallMs}.
      */
-    public Events resolveDelays(InstantSource clock) {
+    public Events resolveDelays(GuardedClock clock) {
       for (int i = 0; i < events.size(); i++) {
         if (events.get(i).delayMs() > 0) {
-          long nowMs = clock.millis();
+          long nowMs = clock.confirmedWallMs();
           List<Event> resolved = events.stream().map(event -> event.resolveDelay(nowMs)).toList();
           return new Events(compression, resolved, timestampMs);
         }
@@ -132,7 +130,7 @@ public record PartitionAppend(
   }
 
   /** Returns this append after {@link Events#resolveDelays}. */
-  public PartitionAppend resolveDelays(InstantSource clock) {
+  public PartitionAppend resolveDelays(GuardedClock clock) {
     return payload instanceof Events events
         ? new PartitionAppend(
             topicId, partition, events.resolveDelays(clock), condition, deadlineNanos)

@@ -11,7 +11,8 @@ import java.util.List;
  *
  * <pre>{@code
  * for each entry, big-endian:
- *   int group | long index | long term | long appendTimeMs | int payloadBytes | payload
+ *   int group | long index | long term | long appendTimeMs | long wallTimeMs
+ *   | int payloadBytes | payload
  * }</pre>
  *
  * The referencing restore point provides the checksum and the format level.
@@ -20,7 +21,7 @@ import java.util.List;
  */
 public record WalObject(
     @JsonProperty("object") ObjectRef object, @JsonProperty("ranges") List<Range> ranges) {
-  private static final int HEADER_BYTES = 2 * Integer.BYTES + 3 * Long.BYTES;
+  private static final int HEADER_BYTES = 2 * Integer.BYTES + 4 * Long.BYTES;
 
   private static final int RANGE_HEAP_BYTES = 48;
 
@@ -60,6 +61,7 @@ public record WalObject(
         .putLong(entry.index())
         .putLong(entry.term())
         .putLong(entry.appendTimeMs())
+        .putLong(entry.wallTimeMs())
         .putInt(payload.remaining())
         .put(payload)
         .array();
@@ -72,12 +74,14 @@ public record WalObject(
       long index = in.getLong();
       long term = in.getLong();
       long appendTimeMs = in.getLong();
+      long wallTimeMs = in.getLong();
       int payloadBytes = in.getInt();
       if (payloadBytes < 0 || payloadBytes > in.remaining()) {
         throw new DamagedArchiveException(object.key(), "ends within an entry");
       }
       consumer.accept(
-          group, new Entry(index, term, appendTimeMs, in.slice(in.position(), payloadBytes)));
+          group,
+          new Entry(index, term, appendTimeMs, wallTimeMs, in.slice(in.position(), payloadBytes)));
       in.position(in.position() + payloadBytes);
     }
     if (in.hasRemaining()) {

@@ -308,14 +308,11 @@ final class BackupCoordinator {
       return OptionalLong.empty();
     }
     long retentionMs = settings.backupRetention().toMillis();
-    long cutoffMs = clock.millis() - retentionMs - clock.untrustedTime().toMillis();
-    if (clock.ageMs(cutoffMs) < retentionMs) {
-      return OptionalLong.empty(); // The clock may have jumped forward.
-    }
     long mark =
         writer
             .archive()
-            .findLast(newest, restorePoint -> restorePoint.guardedTimeMs() <= cutoffMs)
+            .findLast(
+                newest, restorePoint -> clock.ageMs(restorePoint.guardedTimeMs()) >= retentionMs)
             .map(RestorePoint::number)
             .orElse(0L);
     // Otherwise a snapshot that takes longer than the retention could never be committed.

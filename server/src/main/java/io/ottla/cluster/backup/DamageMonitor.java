@@ -6,6 +6,7 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.cluster.backup.BackupRequest.ReportDamage;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.DamagedObject;
@@ -183,7 +184,7 @@ final class DamageMonitor {
       return earliestCheckMs;
     }
     if (scrubbedKey.isPresent()) {
-      long checkedAtMs = scrubbedKey.get().isEmpty() ? nowMs : known.checkedAtMs();
+      long checkedAtMs = scrubbedKey.get().isEmpty() ? host.clock().wallMs() : known.checkedAtMs();
       commit(new BackupDamage(known.objects(), known.count(), checkedAtMs, scrubbedKey.get()));
       scrubbedKey = Optional.empty();
       return nowMs;
@@ -212,9 +213,13 @@ final class DamageMonitor {
     if (!known.scrubbedKey().isEmpty()) {
       return 0;
     }
-    return known.checkedAtMs() == 0
-        ? host.identity().createdAtMs() + Math.min(scrubIntervalMs, MAX_FIRST_SCRUB_DELAY_MS)
-        : known.checkedAtMs() + scrubIntervalMs;
+    boolean isFirst = known.checkedAtMs() == 0;
+    long sinceMs = isFirst ? host.identity().createdAtMs() : known.checkedAtMs();
+    long intervalMs =
+        isFirst ? Math.min(scrubIntervalMs, MAX_FIRST_SCRUB_DELAY_MS) : scrubIntervalMs;
+    ClockReading now = host.clock().now();
+    // A time in the future came from a wrong clock, and must not postpone the scrub for long.
+    return now.guardedMs() + intervalMs - Math.abs(now.wallMs() - sinceMs);
   }
 
   private void commit(BackupDamage damage) throws IOException {

@@ -51,9 +51,6 @@ final class RestorePointWriter {
 
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** A smaller difference between the wall clock and the guarded clock is ignored. */
-  private static final long MIN_CLOCK_SKEW_MS = 1_000;
-
   static final Duration HEARTBEAT_INTERVAL = Duration.ofMinutes(1);
 
   private sealed interface State {}
@@ -358,8 +355,7 @@ final class RestorePointWriter {
             view.consumersRegistered(),
             view.producersRegistered());
     long guardedMs = Math.max(timeMs, newest.map(last -> last.guardedTimeMs() + 1).orElse(timeMs));
-    long wallMs = timeMs + host.clock().wallClockSkew().toMillis();
-    long skewMs = Math.abs(wallMs - guardedMs) < MIN_CLOCK_SKEW_MS ? 0 : wallMs - guardedMs;
+    long wallMs = host.clock().now().toWallMs(guardedMs);
     var restorePoint =
         new RestorePoint(
             newestNumber + 1,
@@ -367,8 +363,8 @@ final class RestorePointWriter {
             term.isPresent() ? RestorePoint.Kind.CONTINUOUS : RestorePoint.Kind.STANDALONE,
             id,
             own().isEmpty(),
-            guardedMs + skewMs,
-            skewMs,
+            wallMs,
+            wallMs - guardedMs,
             newLowWaterMark.orElse(newest.map(RestorePoint::lowWaterMark).orElse(newestNumber + 1)),
             newLowWaterMark.isPresent()
                 ? timeMs

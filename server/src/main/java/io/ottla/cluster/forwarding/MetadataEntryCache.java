@@ -24,7 +24,8 @@ final class MetadataEntryCache {
     ByteBuffer copy = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();
     Entry replaced =
         entries.put(
-            previousIndex, new Entry(entry.index(), entry.term(), entry.appendTimeMs(), copy));
+            previousIndex,
+            new Entry(entry.index(), entry.term(), entry.appendTimeMs(), entry.wallTimeMs(), copy));
     sizeBytes += copy.capacity() - (replaced == null ? 0 : replaced.payload().capacity());
     while (entries.size() > MAX_ENTRIES || sizeBytes > MAX_BYTES) {
       sizeBytes -= entries.pollFirstEntry().getValue().payload().capacity();

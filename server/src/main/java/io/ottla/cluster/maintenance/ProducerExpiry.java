@@ -110,7 +110,8 @@ public final class ProducerExpiry {
             .filter(producer -> producer.owner().equals(owner))
             .filter(
                 producer ->
-                    lastUsedMs.getOrDefault(producer.id(), producer.createdAtMs()) < idleBeforeMs)
+                    lastUsedMs.getOrDefault(producer.id(), producer.guardedCreatedAtMs())
+                        < idleBeforeMs)
             .map(Producer::id)
             .toList();
     ServiceResult<Done> result = expire(ids);
@@ -176,8 +177,9 @@ public final class ProducerExpiry {
       Long usedMs = lastUsedMs.get(producer.id());
       boolean isIdle =
           usedMs == null
-              ? clock.ageMs(producer.createdAtMs()) > unusedTimeoutMs
-              : clock.ageMs(Math.max(usedMs, producer.createdAtMs())) > IDLE_TIMEOUT.toMillis();
+              ? clock.ageMs(producer.guardedCreatedAtMs()) > unusedTimeoutMs
+              : clock.ageMs(Math.max(usedMs, producer.guardedCreatedAtMs()))
+                  > IDLE_TIMEOUT.toMillis();
       if (isIdle && idleIds.size() < MAX_IDS_PER_COMMAND * MAX_COMMANDS_PER_SWEEP) {
         idleIds.add(producer.id());
       }

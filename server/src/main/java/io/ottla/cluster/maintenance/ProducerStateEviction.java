@@ -220,7 +220,7 @@ public final class ProducerStateEviction {
             .filter(producer -> isCandidate.test(producer.id()))
             .toList();
     ToLongFunction<Producer> usedMs =
-        producer -> lastUsedMs.getOrDefault(producer.id(), producer.createdAtMs());
+        producer -> lastUsedMs.getOrDefault(producer.id(), producer.guardedCreatedAtMs());
     OptionalLong latestMs = latestToEvict(candidates.stream().mapToLong(usedMs));
     if (latestMs.isPresent()) {
       var _ =

@@ -1,5 +1,6 @@
 package io.ottla.cluster.maintenance;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSource;
@@ -21,12 +22,12 @@ final class QueueLossLog {
   /** The totals that were last logged, by data group and source id. */
   private final Map<Integer, Map<Long, Losses>> logged = new HashMap<>();
 
-  /** When this node was last seen not to lead each data group. */
+  /** The guarded time at which this node was last seen not to lead each data group. */
   private final Map<Integer, Long> notLeaderAtMs = new HashMap<>();
 
   private final long startMs;
 
-  /** Creates a log that ignores the losses before the given time on the cluster's clock. */
+  /** Creates a log that ignores the losses before the given guarded time. */
   QueueLossLog(long startMs) {
     this.startMs = startMs;
   }
@@ -37,8 +38,8 @@ final class QueueLossLog {
   }
 
   /** Logs the totals that have changed in a data group that this node leads. */
-  void logChanges(String cluster, ClusterView view, int group, QueueTable table) {
-    for (var change : takeChanges(group, table).entrySet()) {
+  void logChanges(String cluster, ClusterView view, int group, QueueTable table, ClockReading now) {
+    for (var change : takeChanges(group, table, now).entrySet()) {
       view.queueOfSource(change.getKey())
           .ifPresent(queue -> log(cluster, group, queue, change.getKey(), change.getValue()));
     }
@@ -62,7 +63,7 @@ final class QueueLossLog {
   }
 
   /** Returns the totals to log, by source id, and remembers them as logged. */
-  Map<Long, Losses> takeChanges(int group, QueueTable table) {
+  Map<Long, Losses> takeChanges(int group, QueueTable table, ClockReading now) {
     if (!table.takeLossFlag()) {
       return Map.of();
     }
@@ -71,7 +72,7 @@ final class QueueLossLog {
     if (previous != null) {
       previous.forEach(changes::remove);
     }
-    long sinceMs = notLeaderAtMs.getOrDefault(group, startMs);
+    long sinceMs = now.toWallMs(notLeaderAtMs.getOrDefault(group, startMs));
     changes.values().removeIf(losses -> losses.lastLossMs() < sinceMs);
     return changes;
   }

@@ -7,6 +7,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataCommand.OfPartition;
@@ -20,6 +21,7 @@ import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.queue.QueueTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -234,6 +236,22 @@ public final class Reconciler implements AutoCloseable {
     }
   }
 
+  /** Appends an empty entry if the group's queues have work that only waits for a newer time. */
+  private void advanceQueueClock(DataGroup group, QueueTable table) {
+    ClockReading now = cluster.clock().now();
+    if (table.hasClockStepped(now) || table.schedules().hasElapsedDelays(now.wallMs())) {
+      group.accumulator().submitAndAwait(List.of());
+    }
+    table
+        .schedules()
+        .nextFreeableMs(now.wallMs())
+        .ifPresent(
+            dueMs ->
+                schedulePass(
+                    Duration.ofMillis(Math.max(dueMs - now.wallMs(), 0))
+                        .plus(IdleTracker.IDLE_POLL_INTERVAL)));
+  }
+
   /**
    * Reconciles one group. Failures are logged so that other groups proceed, and the next pass
    * retries.
@@ -250,15 +268,16 @@ public final class Reconciler implements AutoCloseable {
   private void reconcile(DataGroup group) throws InterruptedException {
     // Bind the commands to the current term, because a later leader may have a newer view.
     Optional<Leadership> leadership = group.replication().leadership();
-    long nowMs = cluster.clock().millis();
+    ClockReading now = cluster.clock().now();
     Optional<LeaderReplica> leader = group.localLeader();
     if (leader.isEmpty()) {
-      queueLosses.onNotLeader(group.number(), nowMs);
+      queueLosses.onNotLeader(group.number(), now.guardedMs());
     }
     if (leader.isEmpty() || leadership.isEmpty() || !cluster.isViewCurrent()) {
       return;
     }
-    queueLosses.logChanges(cluster.name(), cluster.view(), group.number(), leader.get().queues());
+    queueLosses.logChanges(
+        cluster.name(), cluster.view(), group.number(), leader.get().queues(), now);
     Optional<List<DataCommand>> differences = diff(group, leader.get(), leadership.get().term());
     if (differences.isEmpty()) {
       return;
@@ -274,19 +293,7 @@ public final class Reconciler implements AutoCloseable {
         nextSplitCommand(group.number(), leader.get().splitCheckpoints())
             .map(List::of)
             .orElse(commands);
-    if (leader.get().queues().schedules().hasElapsedDelays(cluster.clock().millis())) {
-      group.accumulator().submitAndAwait(List.of());
-    }
-    leader
-        .get()
-        .queues()
-        .schedules()
-        .nextFreeableMs(nowMs)
-        .ifPresent(
-            dueMs ->
-                schedulePass(
-                    Duration.ofMillis(Math.max(dueMs - nowMs, 0))
-                        .plus(IdleTracker.IDLE_POLL_INTERVAL)));
+    advanceQueueClock(group, leader.get().queues());
     if (!commands.isEmpty()) {
       schedulePass(PASS_INTERVAL);
     }

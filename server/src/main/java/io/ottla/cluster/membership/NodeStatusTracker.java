@@ -6,6 +6,7 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
+import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.replication.remote.RemoteLink;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.replication.rpc.PeerTls;
@@ -65,6 +66,7 @@ final class NodeStatusTracker implements AutoCloseable {
   private final Map<UUID, ReceivedStatus> statusByNode = new ConcurrentHashMap<>();
   private final Map<String, ReceivedStatus> statusByAddress = new ConcurrentHashMap<>();
   private final Map<UUID, Long> lastCallNanosByMember = new ConcurrentHashMap<>();
+  private final GuardedClockExchange guardedClocks = new GuardedClockExchange();
   private final AtomicLong localStatusVersion = new AtomicLong();
   private final AtomicBoolean hasChanged = new AtomicBoolean();
   private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
@@ -180,6 +182,10 @@ final class NodeStatusTracker implements AutoCloseable {
     listener = newListener;
   }
 
+  GuardedClockExchange guardedClocks() {
+    return guardedClocks;
+  }
+
   String localAddress() {
     return localAddress;
   }
@@ -242,6 +248,7 @@ final class NodeStatusTracker implements AutoCloseable {
       return false;
     }
     statusByAddress.remove(address);
+    guardedClocks.forget(address);
     heartbeats.remove(address); // last, because it allows a new heartbeat thread to start
     return true;
   }
@@ -503,6 +510,12 @@ final class NodeStatusTracker implements AutoCloseable {
         .filter(received -> !received.status().uuid().equals(self))
         .map(received -> received.time(nowNanos))
         .toList();
+  }
+
+  /** Returns whether a member's status is still recent, and was requested before the given time. */
+  boolean hasRecentStatusFromBefore(long nanos) {
+    return statusByNode.values().stream()
+        .anyMatch(received -> received.isRecent() && received.sentNanos() - nanos < 0);
   }
 
   /**

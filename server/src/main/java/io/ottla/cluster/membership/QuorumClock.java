@@ -1,18 +1,32 @@
 package io.ottla.cluster.membership;
 
+import io.ottla.platform.time.ClockReading;
+import io.ottla.platform.time.GuardedClock.TimeSource;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
 /**
- * A clock that reads the median of the nodes' wall clocks, so that one wrong clock cannot expire
- * data early. With an even number of clocks, it uses the lower median. Thread-safe.
+ * A clock that reads the median of the nodes' wall clocks, so that one wrong clock neither moves a
+ * job nor expires data. With an even number of clocks, it uses the lower median. Thread-safe.
  */
-final class QuorumClock implements InstantSource {
-  private final InstantSource localClock;
+final class QuorumClock implements TimeSource {
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+  private final TimeSource localClock;
   private final Supplier<List<PeerTime>> peerTimes;
+  private final LongPredicate expectsPeerTimesSince;
+
+  /** Guards {@code lastReading} and {@code lastStepNanos}. */
+  private final Object lock = new Object();
+
+  private ClockReading lastReading;
+  private long lastStepNanos = System.nanoTime();
 
   /**
    * Bounds on a peer's current time, in milliseconds since the epoch. They are one round trip
@@ -25,10 +39,51 @@ final class QuorumClock implements InstantSource {
    * Creates a clock.
    *
    * @param peerTimes supplies the current time of each peer
+   * @param expectsPeerTimesSince whether a responsive peer has yet to report its time since a
+   *     {@link System#nanoTime}. Must turn false within seconds
    */
-  QuorumClock(InstantSource localClock, Supplier<List<PeerTime>> peerTimes) {
-    this.localClock = localClock;
+  QuorumClock(
+      InstantSource localClock,
+      Supplier<List<PeerTime>> peerTimes,
+      LongPredicate expectsPeerTimesSince) {
+    this.localClock = TimeSource.of(localClock);
     this.peerTimes = peerTimes;
+    this.expectsPeerTimesSince = expectsPeerTimesSince;
+    this.lastReading = read(this.localClock);
+  }
+
+  private static ClockReading read(TimeSource clock) {
+    return new ClockReading(TimeUnit.NANOSECONDS.toMillis(clock.nanoTime()), clock.millis());
+  }
+
+  /**
+   * The peers' times are extrapolated with the monotonic clock, so they are behind after a
+   * suspension of this node. Only newer ones distinguish that from a step of the local clock.
+   */
+  @Override
+  public long confirmedMillis() {
+    long stepNanos = checkForStep();
+    while (expectsPeerTimesSince.test(stepNanos)) {
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
+    }
+    return millis();
+  }
+
+  /** Returns when the latest step of the local clock was noticed. */
+  private long checkForStep() {
+    synchronized (lock) {
+      ClockReading reading = read(localClock);
+      if (reading.stepMsSince(lastReading) != 0) {
+        lastStepNanos = System.nanoTime();
+      }
+      lastReading = reading;
+      return lastStepNanos;
+    }
+  }
+
+  @Override
+  public long nanoTime() {
+    return localClock.nanoTime();
   }
 
   @Override

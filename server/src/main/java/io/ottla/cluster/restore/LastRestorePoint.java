@@ -87,7 +87,8 @@ public final class LastRestorePoint {
   private long findBefore(DeletedTopic deletion, long laterNumber) throws IOException {
     long byTime =
         archive
-            .findLast(newest.newest(), each -> each.guardedTimeMs() <= deletion.deletedAtMs())
+            .findLast(
+                newest.newest(), each -> each.guardedTimeMs() <= deletion.guardedDeletedAtMs())
             .map(RestorePoint::number)
             .orElse(oldestNumber() - 1);
     long number = Math.min(byTime, laterNumber - 1);

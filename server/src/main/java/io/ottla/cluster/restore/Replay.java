@@ -6,6 +6,7 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.archive.SnapshotDownload;
 import io.ottla.cluster.archive.WalObject;
@@ -315,8 +316,7 @@ final class Replay implements AutoCloseable {
             .toList();
     for (Group consumerGroup : consumerGroups) {
       List<GroupRecord> records = new ArrayList<>(ConsumerFencing.recordsFor(consumerGroup, term));
-      records.addAll(
-          ConsumerFencing.missingCommits(consumerGroup, chain.restorePoint().guardedTimeMs()));
+      records.addAll(ConsumerFencing.missingCommits(consumerGroup, guardedTimeMs()));
       for (GroupRecord record : records) {
         var batch = new RecordBatchBuilder(Compression.NONE);
         batch.append(
@@ -350,7 +350,13 @@ final class Replay implements AutoCloseable {
   }
 
   private Entry closingEntry(int group, ByteBuffer payload) {
-    return new Entry(++lastIndexes[group], term, chain.restorePoint().guardedTimeMs(), payload);
+    RestorePoint point = chain.restorePoint();
+    return new Entry(++lastIndexes[group], term, point.guardedTimeMs(), point.timeMs(), payload);
+  }
+
+  /** Returns the guarded time of the restore point. */
+  long guardedTimeMs() {
+    return chain.restorePoint().guardedTimeMs();
   }
 
   long lastIndex(int group) {

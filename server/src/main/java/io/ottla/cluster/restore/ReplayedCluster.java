@@ -135,9 +135,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
     return replay.dataGroupNumbers().stream()
         .flatMap(number -> replay.dataGroup(number).groups().groups().stream())
         .filter(group -> !group.isImplicit())
-        .map(
-            group ->
-                group.with(ConsumerFencing.missingCommits(group, summary.time().toEpochMilli())))
+        .map(group -> group.with(ConsumerFencing.missingCommits(group, replay.guardedTimeMs())))
         .toList();
   }
 

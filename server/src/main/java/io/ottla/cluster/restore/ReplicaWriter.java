@@ -93,7 +93,7 @@ final class ReplicaWriter {
 
   /** Only the nodes of the first cell replay the metadata, and so know the names of queues. */
   private void giveUpLostJobs(Replay replay) throws IOException {
-    long timeMs = request.identity().backupPeriods().getLast().toMs();
+    long timeMs = request.identity().backupPeriods().getLast().wallMs();
     for (var lost : replay.giveUpLostJobs(timeMs).entrySet()) {
       LOG.warn(
           "queue has lost unfinished events whose only copy is damaged: cluster={} queue={}"

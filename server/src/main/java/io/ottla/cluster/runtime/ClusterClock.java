@@ -3,15 +3,20 @@ package io.ottla.cluster.runtime;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.time.ClockFile;
+import io.ottla.platform.time.ClockHistory;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.platform.time.Gap;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
+import io.ottla.platform.time.GuardedClockExchange;
+import io.ottla.state.metadata.BackupPeriod;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,36 +27,55 @@ import org.slf4j.LoggerFactory;
 final class ClusterClock implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterClock.class);
   private static final Duration PERSIST_INTERVAL = Duration.ofMinutes(1);
-  private static final Duration WARNING_INTERVAL = Duration.ofHours(1);
-  private static final Duration SKEW_WARNING_THRESHOLD = Duration.ofMinutes(10);
+  private static final Duration LONG_DOWNTIME = Duration.ofMinutes(10);
 
-  private final String clusterName;
+  private final ClusterIdentity identity;
   private final ClockFile file;
   private final GuardedClock clock;
+  private final GuardedClockExchange exchange;
   private final RecurringTask persistTask;
   private final Object lock = new Object();
-  private long lastWarningNanos = System.nanoTime() - WARNING_INTERVAL.toNanos(); // guarded by lock
+  private ClockReading lastReading; // guarded by lock
 
-  private ClusterClock(String clusterName, ClockFile file, GuardedClock clock) {
-    this.clusterName = clusterName;
+  private ClusterClock(
+      ClusterIdentity identity, ClockFile file, GuardedClock clock, GuardedClockExchange exchange) {
+    this.identity = identity;
     this.file = file;
     this.clock = clock;
-    this.persistTask = new RecurringTask("clock-" + clusterName, PERSIST_INTERVAL, this::persist);
+    this.exchange = exchange;
+    this.lastReading = clock.now();
+    this.persistTask =
+        new RecurringTask("clock-" + identity.name(), PERSIST_INTERVAL, this::persist);
   }
 
-  /** Opens the clock in a cluster directory, resuming from its persisted state. */
+  /** Opens the clock in a cluster directory. It resumes from the file, or else from a restore. */
   static ClusterClock open(
-      ClusterIdentity identity, Disk disk, Path directory, InstantSource wallClock) {
+      ClusterIdentity identity,
+      Disk disk,
+      Path directory,
+      InstantSource wallClock,
+      GuardedClockExchange exchange) {
     ClockFile file = new ClockFile(disk, directory.resolve("clock"));
     List<Gap> backupPeriods =
         identity.backupPeriods().stream()
-            .filter(period -> period.fromMs() < period.toMs())
             .map(period -> new Gap(period.fromMs(), period.toMs(), 0, true))
             .toList();
-    return new ClusterClock(
-        identity.name(),
-        file,
-        GuardedClock.start(TimeSource.of(wallClock), file.read(), backupPeriods));
+    GuardedClock clock =
+        GuardedClock.start(
+            TimeSource.of(wallClock),
+            file.read().or(() -> historyAtRestore(identity)),
+            backupPeriods,
+            exchange.peerMs(identity.clusterId()));
+    return new ClusterClock(identity, file, clock, exchange);
+  }
+
+  private static Optional<ClockHistory> historyAtRestore(ClusterIdentity identity) {
+    if (identity.backupPeriods().isEmpty()) {
+      return Optional.empty();
+    }
+    BackupPeriod last = identity.backupPeriods().getLast();
+    return Optional.of(
+        new ClockHistory(last.toMs(), last.wallMs(), List.of(Gap.before(last.toMs()))));
   }
 
   /** Returns the clock that measures the age of data. */
@@ -64,8 +88,16 @@ final class ClusterClock implements AutoCloseable {
     return file.path().resolveSibling("");
   }
 
-  /** Persists the state immediately, and every minute from then on. */
+  /** Joins the exchange, and persists the state immediately and every minute from then on. */
   void start() {
+    Duration untrusted = clock.untrustedTime();
+    if (untrusted.compareTo(LONG_DOWNTIME) > 0) {
+      LOG.warn(
+          "retention does not count unconfirmed downtime: cluster={} downtime={}",
+          identity.name(),
+          untrusted);
+    }
+    exchange.add(identity.clusterId(), clock);
     persist();
     persistTask.start(Thread.ofVirtual());
   }
@@ -76,33 +108,24 @@ final class ClusterClock implements AutoCloseable {
       try {
         file.write(clock.history());
       } catch (IOException e) {
-        LOG.warn("failed to persist the clock: cluster={} file={}", clusterName, file.path(), e);
+        LOG.warn(
+            "failed to persist the clock: cluster={} file={}", identity.name(), file.path(), e);
       }
-      warnIfSkewed();
-    }
-  }
-
-  private void warnIfSkewed() {
-    long nowNanos = System.nanoTime();
-    Duration skew = clock.wallClockSkew();
-    Duration untrustedGaps = clock.untrustedTime();
-    boolean isSkewed =
-        skew.abs().compareTo(SKEW_WARNING_THRESHOLD) > 0
-            || untrustedGaps.compareTo(SKEW_WARNING_THRESHOLD) > 0;
-    if (isSkewed && nowNanos - lastWarningNanos >= WARNING_INTERVAL.toNanos()) {
-      lastWarningNanos = nowNanos;
-      LOG.warn(
-          "retention clock diverges from the wall clock: cluster={} wallIsAheadBy={}"
-              + " untrustedGaps={}; no data is deleted early, and data appended while the server"
-              + " was running expires on schedule",
-          clusterName,
-          skew,
-          untrustedGaps);
+      ClockReading reading = clock.now();
+      long stepMs = reading.stepMsSince(lastReading);
+      lastReading = reading;
+      if (stepMs != 0) {
+        LOG.warn(
+            "wall clock was set or the machine was suspended; due times follow the wall clock, and ages do not: cluster={} stepMs={}",
+            identity.name(),
+            stepMs);
+      }
     }
   }
 
   @Override
   public void close() {
+    exchange.remove(identity.clusterId(), clock);
     persistTask.close();
     persist();
   }

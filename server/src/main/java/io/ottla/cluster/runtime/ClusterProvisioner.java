@@ -19,6 +19,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
@@ -154,7 +155,12 @@ final class ClusterProvisioner {
   ClusterStorage openStorage(ClusterFile file) {
     List<Path> dataDirectories = directories.dataDirectories();
     ClusterClock clusterClock =
-        ClusterClock.open(file.identity(), disk, file.mainDirectory(dataDirectories), clock);
+        ClusterClock.open(
+            file.identity(),
+            disk,
+            file.mainDirectory(dataDirectories),
+            clock,
+            mode.nodes().map(Nodes::guardedClocks).orElseGet(GuardedClockExchange::new));
     BrokerDirectories.Storage storage =
         new BrokerDirectories.Storage(
             disk, clusterClock.clock(), dataDirectories, mode.nodes().isPresent());

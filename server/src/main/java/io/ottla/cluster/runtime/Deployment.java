@@ -19,9 +19,12 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClock.TimeSource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -588,5 +591,14 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     }
     mode.close();
     directoryLock.close();
+  }
+
+  /**
+   * Returns the wall clock, which is the median of the nodes' clocks. A reading may block; see
+   * {@link TimeSource#confirmedMillis}.
+   */
+  public InstantSource clock() {
+    TimeSource time = TimeSource.of(mode.clock());
+    return () -> Instant.ofEpochMilli(time.confirmedMillis());
   }
 }

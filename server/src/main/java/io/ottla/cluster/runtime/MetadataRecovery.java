@@ -238,7 +238,7 @@ final class MetadataRecovery implements AutoCloseable {
             existing.name(),
             existing.groupOfPartition(),
             existing.config(),
-            clock.millis())
+            clock.wallMs())
         .with(existing.precedence());
   }
 
@@ -263,7 +263,7 @@ final class MetadataRecovery implements AutoCloseable {
         name.substring(0, Math.min(name.length(), Names.MAX_LABEL_LENGTH)),
         groupAssignment(List.of(), partitions),
         config,
-        clock.millis());
+        clock.wallMs());
   }
 
   /**

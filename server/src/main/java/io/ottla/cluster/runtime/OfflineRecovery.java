@@ -15,6 +15,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -347,7 +348,12 @@ public final class OfflineRecovery implements AutoCloseable {
 
   private BrokerDirectories.Storage storage(ClusterFile file) {
     ClusterClock clock =
-        ClusterClock.open(file.identity(), disk, file.mainDirectory(dataDirectories), wallClock);
+        ClusterClock.open(
+            file.identity(),
+            disk,
+            file.mainDirectory(dataDirectories),
+            wallClock,
+            new GuardedClockExchange());
     return new BrokerDirectories.Storage(disk, clock.clock(), dataDirectories);
   }
 

@@ -79,7 +79,7 @@ public record QuarantineListing(List<ListedDirectory> directories) {
                       new ListedDirectory(
                           node,
                           directory.path().toString(),
-                          directory.since().toEpochMilli(),
+                          cluster.clock().now().toWallMs(directory.since().toEpochMilli()),
                           directory.sizeBytes(),
                           directory.reason()))
               .toList());

@@ -194,7 +194,7 @@ final class DataGroupScanner {
           leader
               .queues()
               .noteUnreadable(
-                  topic.id(), partition.partition(), remoteEndOffset, cluster.clock().millis());
+                  topic.id(), partition.partition(), remoteEndOffset, cluster.clock().wallMs());
           onFailure(topic.name(), partition, failure);
         }
       }

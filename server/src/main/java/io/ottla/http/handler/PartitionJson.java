@@ -49,10 +49,10 @@ record PartitionJson(
                     .filter(
                         blocked ->
                             blocked.partition() == partition && blocked.topic().equals(topic))
-                    .map(blocked -> Map.entry(blocked.firstOffset(), transaction.id())))
+                    .map(blocked -> Map.entry(blocked.firstOffset(), transaction)))
         .min(Map.Entry.comparingByKey())
         .map(Map.Entry::getValue)
-        .map(id -> new BlockingTransactionJson(id.name(), Instant.ofEpochMilli(id.phaseStartMs())))
+        .map(open -> new BlockingTransactionJson(open.id().name(), open.startedAt()))
         .map(
             blocking ->
                 new PartitionJson(

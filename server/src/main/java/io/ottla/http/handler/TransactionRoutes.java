@@ -242,7 +242,7 @@ public final class TransactionRoutes {
                       new OpenTransactionJson(
                           transaction.id().name(),
                           cluster.name(),
-                          Instant.ofEpochMilli(transaction.id().phaseStartMs()),
+                          transaction.startedAt(),
                           transaction.id().timeoutMs(),
                           transaction.partitions())));
     }

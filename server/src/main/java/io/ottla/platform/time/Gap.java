@@ -12,6 +12,11 @@ package io.ottla.platform.time;
  *     counts towards an age
  */
 public record Gap(long fromMs, long toMs, long confirmedMs, boolean invalidated) {
+  /** Returns the unconfirmed gap of all time before {@code toMs}, of which there is no history. */
+  public static Gap before(long toMs) {
+    return new Gap(Long.MIN_VALUE, toMs, 0, false);
+  }
+
   /**
    * Returns the length of the part of the gap after {@code atMs}, which must not be so early that
    * the difference overflows.

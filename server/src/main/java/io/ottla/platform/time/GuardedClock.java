@@ -6,14 +6,15 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A clock for retention decisions and entry timestamps that is protected against wall-clock jumps.
- * While the process runs, it follows the monotonic clock. Only downtime is measured with the wall
- * clock, and it is trusted only after a confirmation period.
+ * The two clocks of a cluster. The <em>guarded time</em> ({@link #millis}) measures ages. While the
+ * process runs, it follows the monotonic clock, so it can differ from Unix time by any amount and
+ * must not be shown to users. Due times and timestamps use the wall clock ({@link #wallMs}).
  *
  * <h2>Downtime</h2>
  *
@@ -26,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * <p>Without a history, all time before startup is a single gap, whose length is measured from the
  * timestamp passed to {@link #ageMs}.
  *
+ * <p>The clock also {@linkplain #catchUpTo catches up} with the guarded times of other nodes and of
+ * applied entries. More than a minute of time that it skips in this way is a gap too.
+ *
  * <p>A restored cluster also has <em>backup periods</em>, in which its data existed only in a
  * backup. They never count. Its data therefore continues with the age that it had at the restore
  * point.
@@ -33,12 +37,12 @@ import org.slf4j.LoggerFactory;
  * <h2>Invariants</h2>
  *
  * {@link #millis} never decreases within a process or, given a history, across restarts. {@link
- * #ageMs} never exceeds the total uptime since the timestamp plus the trusted gaps. Entries written
- * by this process are newer than all gaps, so their age is exactly the elapsed monotonic time.
+ * #ageMs} never exceeds the total uptime since the timestamp plus the trusted gaps. The age of a
+ * timestamp that is newer than all gaps is exactly the elapsed guarded time.
  *
  * <h2>Threads</h2>
  *
- * Thread-safe. The lock guards {@code gaps}.
+ * Thread-safe. The lock guards {@code gaps}, {@code expectedSkewMs} and writes of {@code origin}.
  */
 public final class GuardedClock implements InstantSource {
   private static final Logger LOG = LoggerFactory.getLogger(GuardedClock.class);
@@ -55,11 +59,16 @@ public final class GuardedClock implements InstantSource {
 
   private final TimeSource time;
   private final long startNanos;
-  private final long startMs;
-  private final long startWallMs;
   private final List<Gap> backupPeriods;
   private final Object lock = new Object();
   private List<Gap> gaps;
+  private volatile Origin origin;
+
+  /** How far the wall clock is ahead if the gaps that are still valid were measured correctly. */
+  private long expectedSkewMs;
+
+  /** The guarded time at a reading of the monotonic clock. No gap ends after it. */
+  private record Origin(long guardedMs, long nanos) {}
 
   private GuardedClock(
       TimeSource time,
@@ -70,26 +79,39 @@ public final class GuardedClock implements InstantSource {
       List<Gap> backupPeriods) {
     this.time = time;
     this.startNanos = startNanos;
-    this.startWallMs = startWallMs;
-    this.startMs = startMs;
+    this.origin = new Origin(startMs, startNanos);
+    this.expectedSkewMs = startWallMs - startMs;
     this.gaps = gaps;
     this.backupPeriods = List.copyOf(backupPeriods);
   }
 
   /** Starts the clock, resuming from the state saved by the previous process, if any. */
   public static GuardedClock start(TimeSource time, Optional<ClockHistory> history) {
-    return start(time, history, List.of());
+    return start(time, history, List.of(), OptionalLong.empty());
   }
 
-  /** Starts the clock of a cluster that may have been restored, and so has backup periods. */
+  /** Starts a clock at the wall-clock time, for an owner that has no data to expire. */
+  public static GuardedClock withoutHistory(InstantSource wallClock) {
+    return start(TimeSource.of(wallClock), Optional.empty());
+  }
+
+  /**
+   * Starts the clock of a cluster that may have been restored, or may run on other nodes.
+   *
+   * @param peerMs the guarded time of the other nodes, which overrides the measured downtime
+   */
   public static GuardedClock start(
-      TimeSource time, Optional<ClockHistory> history, List<Gap> backupPeriods) {
+      TimeSource time,
+      Optional<ClockHistory> history,
+      List<Gap> backupPeriods,
+      OptionalLong peerMs) {
     // Any time between these two readings would become a permanent lag.
     long wallMs = time.millis();
     long startNanos = time.nanoTime();
     if (history.isEmpty()) {
-      List<Gap> allEarlierTime = List.of(new Gap(Long.MIN_VALUE, wallMs, 0, false));
-      return new GuardedClock(time, startNanos, wallMs, wallMs, allEarlierTime, backupPeriods);
+      long startMs = peerMs.orElse(wallMs);
+      List<Gap> allEarlierTime = List.of(Gap.before(startMs));
+      return new GuardedClock(time, startNanos, wallMs, startMs, allEarlierTime, backupPeriods);
     }
     ClockHistory previous = history.get();
     long downtimeMs = wallMs - previous.wallMs();
@@ -97,6 +119,7 @@ public final class GuardedClock implements InstantSource {
     if (Math.abs(startMs - wallMs) <= TOLERANCE_MS) {
       startMs = Math.max(previous.guardedMs(), wallMs);
     }
+    startMs = Math.clamp(peerMs.orElse(startMs), previous.guardedMs(), startMs);
     List<Gap> gaps = new ArrayList<>(previous.gaps());
     if (downtimeMs < -TOLERANCE_MS) {
       LOG.warn(
@@ -108,8 +131,10 @@ public final class GuardedClock implements InstantSource {
     if (startMs - previous.guardedMs() > TOLERANCE_MS) {
       gaps.add(new Gap(previous.guardedMs(), startMs, 0, false));
     }
-    return new GuardedClock(
-        time, startNanos, wallMs, startMs, mergeExcessGaps(gaps), backupPeriods);
+    var clock =
+        new GuardedClock(time, startNanos, wallMs, startMs, mergeExcessGaps(gaps), backupPeriods);
+    peerMs.ifPresent(clock::catchUpTo);
+    return clock;
   }
 
   private static Gap invalidate(Gap gap) {
@@ -130,9 +155,11 @@ public final class GuardedClock implements InstantSource {
     return merged;
   }
 
+  /** Returns the guarded time in milliseconds, which is only for measuring ages and intervals. */
   @Override
   public long millis() {
-    return startMs + uptimeMs();
+    Origin current = origin;
+    return current.guardedMs() + TimeUnit.NANOSECONDS.toMillis(time.nanoTime() - current.nanos());
   }
 
   @Override
@@ -140,9 +167,46 @@ public final class GuardedClock implements InstantSource {
     return Instant.ofEpochMilli(millis());
   }
 
-  /** Returns the wall-clock time, which may jump. Event timestamps are compared against it. */
+  /**
+   * Advances to a guarded time that another node or an earlier process has reached, unless this
+   * clock is already there. Does not block.
+   */
+  public void catchUpTo(long guardedMs) {
+    if (guardedMs <= millis()) {
+      return;
+    }
+    synchronized (lock) {
+      long fromMs = millis();
+      if (guardedMs - fromMs > TOLERANCE_MS) {
+        List<Gap> extended = new ArrayList<>(gaps);
+        // Only the uptime from now on confirms the gap.
+        extended.add(new Gap(fromMs, guardedMs, -uptimeMs(), false));
+        gaps = mergeExcessGaps(extended);
+      }
+      if (guardedMs > fromMs) {
+        origin = new Origin(guardedMs, time.nanoTime());
+      }
+    }
+  }
+
+  /** Returns the current time by both clocks. */
+  public ClockReading now() {
+    return new ClockReading(millis(), wallMs());
+  }
+
+  /**
+   * Returns the wall-clock time in epoch milliseconds, which may step in either direction. In a
+   * multi-node deployment, it is the median of the nodes' clocks.
+   */
   public long wallMs() {
     return time.millis();
+  }
+
+  /**
+   * Returns the wall-clock time from which a delay counts; see {@link TimeSource#confirmedMillis}.
+   */
+  public long confirmedWallMs() {
+    return time.confirmedMillis();
   }
 
   /** Returns the source of {@link #wallMs}. */
@@ -164,8 +228,8 @@ public final class GuardedClock implements InstantSource {
   public long ageMs(long atMs) {
     long uptimeMs = uptimeMs();
     long clampedMs = ageOriginMs(atMs);
-    long ageMs = startMs + uptimeMs - clampedMs;
-    if (clampedMs >= startMs) {
+    long ageMs = millis() - clampedMs;
+    if (clampedMs >= origin.guardedMs()) {
       return ageMs;
     }
     for (Gap gap : refreshGaps(uptimeMs)) {
@@ -200,8 +264,12 @@ public final class GuardedClock implements InstantSource {
    * now trusted. Returns the remaining gaps.
    */
   private List<Gap> refreshGaps(long uptimeMs) {
-    long wallLagMs = startWallMs + uptimeMs - time.millis();
+    long skewMs = wallClockSkew().toMillis();
     synchronized (lock) {
+      long wallLagMs = expectedSkewMs - skewMs;
+      if (wallLagMs > TOLERANCE_MS) {
+        expectedSkewMs = skewMs;
+      }
       if (wallLagMs > TOLERANCE_MS && gaps.stream().anyMatch(gap -> !gap.invalidated())) {
         LOG.warn(
             "wall clock moved backwards, unconfirmed downtime will not count towards retention:"
@@ -228,11 +296,11 @@ public final class GuardedClock implements InstantSource {
       remainingGaps.add(
           new Gap(gap.fromMs(), gap.toMs(), gap.confirmedMs() + uptimeMs, gap.invalidated()));
     }
-    return new ClockHistory(startMs + uptimeMs, time.millis(), remainingGaps);
+    return new ClockHistory(millis(), time.millis(), remainingGaps);
   }
 
   /** Returns how far the wall clock is ahead of this clock; negative if it is behind. */
-  public Duration wallClockSkew() {
+  Duration wallClockSkew() {
     return Duration.ofMillis(time.millis() - millis());
   }
 
@@ -256,6 +324,14 @@ public final class GuardedClock implements InstantSource {
      * are meaningful.
      */
     long nanoTime();
+
+    /**
+     * Like {@link #millis}, but may block for a few seconds right after a step of the local clock,
+     * until other nodes have shown whether it was right.
+     */
+    default long confirmedMillis() {
+      return millis();
+    }
 
     /**
      * Combines the given wall clock with the system's monotonic clock. Returns the argument itself

@@ -1,6 +1,6 @@
 /**
- * The clock used for retention and expiry. {@link io.ottla.platform.time.GuardedClock} follows the
- * monotonic clock, and trusts the wall clock only after a confirmation period. {@link
+ * The clocks of a cluster. {@link io.ottla.platform.time.GuardedClock} measures ages with the
+ * monotonic clock, and provides the wall clock for due times and timestamps. {@link
  * io.ottla.platform.time.ClockFile} persists its state across restarts.
  *
  * <p>Used by the cluster runtime, which owns one clock per cluster, and by consumer groups. Any

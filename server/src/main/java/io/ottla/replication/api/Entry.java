@@ -1,5 +1,6 @@
 package io.ottla.replication.api;
 
+import io.ottla.platform.time.ClockReading;
 import java.nio.ByteBuffer;
 
 /**
@@ -8,8 +9,19 @@ import java.nio.ByteBuffer;
  *
  * @param index the journal index; strictly increasing, with gaps for Ratis-internal entries
  * @param term the Raft term of the leader that created the entry
- * @param appendTimeMs the timestamp assigned by the leader, in epoch milliseconds; the only time
- *     source that the state machine may use
+ * @param appendTimeMs the leader's guarded time, for ages. It does not decrease along a journal
+ * @param wallTimeMs the leader's wall-clock time in epoch milliseconds, for due times and
+ *     timestamps. It may step in either direction. A state machine has no other sources of time
  * @param payload the proposed bytes; read-only and valid only during the call
  */
-public record Entry(long index, long term, long appendTimeMs, ByteBuffer payload) {}
+public record Entry(long index, long term, long appendTimeMs, long wallTimeMs, ByteBuffer payload) {
+  /** Creates an entry of a leader whose two clocks agree. */
+  public Entry(long index, long term, long timeMs, ByteBuffer payload) {
+    this(index, term, timeMs, timeMs, payload);
+  }
+
+  /** Returns both times of this entry. */
+  public ClockReading time() {
+    return new ClockReading(appendTimeMs, wallTimeMs);
+  }
+}

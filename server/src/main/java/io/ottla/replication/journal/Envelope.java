@@ -16,25 +16,36 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
  *  1  proposalTerm   i64   equal to the term of the entry
  *  9  commitIndex    i64   the leader's commit index; evidence that all entries up to it
  *                          were committed (see JournalScan)
- * 17  appendTimeMs   i64   the leader's clock, in epoch milliseconds
- * 25  stamp          i64   random value shared by all entries of a term; hidden from clients,
+ * 17  appendTimeMs   i64   the leader's guarded time
+ * 25  wallTimeMs     i64   the leader's wall-clock time, in epoch milliseconds
+ * 33  stamp          i64   random value shared by all entries of a term; hidden from clients,
  *                          so that a crafted payload cannot be mistaken for an entry
- * 33  payload
+ * 41  payload
  * }</pre>
  *
  * Numbers are big-endian. The journal entry's checksum covers the entire envelope.
  */
 public record Envelope(
-    long proposalTerm, long commitIndex, long appendTimeMs, long stamp, ByteString payload) {
-  static final int STAMP_POSITION = 25;
-  static final int HEADER_BYTES = 33;
+    long proposalTerm,
+    long commitIndex,
+    long appendTimeMs,
+    long wallTimeMs,
+    long stamp,
+    ByteString payload) {
+  static final int STAMP_POSITION = 33;
+  static final int HEADER_BYTES = 41;
   static final byte VERSION = 2;
 
   /** Serializes the envelope without copying the payload. */
   public ByteString toBytes() {
     ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
     header.put(VERSION);
-    header.putLong(proposalTerm).putLong(commitIndex).putLong(appendTimeMs).putLong(stamp);
+    header
+        .putLong(proposalTerm)
+        .putLong(commitIndex)
+        .putLong(appendTimeMs)
+        .putLong(wallTimeMs)
+        .putLong(stamp);
     return UnsafeByteOperations.unsafeWrap(header.flip()).concat(payload);
   }
 
@@ -48,6 +59,7 @@ public record Envelope(
     header.flip().position(1);
     return Optional.of(
         new Envelope(
+            header.getLong(),
             header.getLong(),
             header.getLong(),
             header.getLong(),

@@ -1,6 +1,7 @@
 package io.ottla.replication.replica;
 
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.FailureListener;
@@ -18,7 +19,6 @@ import io.ottla.replication.journal.JournalledStateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
-import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -75,7 +75,7 @@ public final class GroupReplica extends JournalledStateMachine {
   private final GroupSpec spec;
   private final ReplicatedState state;
   private final LocalReplicationGroup group;
-  private final AppendTimes appendTimes;
+  private final GuardedClock clock;
   private final FailureListener failureListener;
   private final Submissions submissions =
       new Submissions(e -> fail("failed to submit a proposal", e));
@@ -110,14 +110,14 @@ public final class GroupReplica extends JournalledStateMachine {
       Disk disk,
       ReplicatedState state,
       LocalReplicationGroup group,
-      InstantSource clock,
+      GuardedClock clock,
       FailureListener failureListener) {
     super(disk);
     this.brokerId = brokerId;
     this.spec = spec;
     this.state = state;
     this.group = group;
-    this.appendTimes = new AppendTimes(clock);
+    this.clock = clock;
     this.leadershipConfirmation = new LeadershipConfirmation(spec.memberBrokerIds().size());
     this.failureListener = failureListener;
   }
@@ -193,7 +193,8 @@ public final class GroupReplica extends JournalledStateMachine {
         new Envelope(
             proposal.term(),
             commitIndex,
-            appendTimes.next(),
+            clock.millis(),
+            clock.wallMs(),
             stamps.forTerm(proposal.term()),
             proposal.getContent());
     return TransactionContext.newBuilder()
@@ -297,11 +298,12 @@ public final class GroupReplica extends JournalledStateMachine {
         Envelope.parse(data)
             .orElseThrow(
                 () -> new IOException("entry " + entry.getIndex() + " has no valid envelope"));
-    appendTimes.onApplied(envelope.appendTimeMs());
+    clock.catchUpTo(envelope.appendTimeMs());
     return new Entry(
         entry.getIndex(),
         entry.getTerm(),
         envelope.appendTimeMs(),
+        envelope.wallTimeMs(),
         envelope.payload().asReadOnlyByteBuffer());
   }
 

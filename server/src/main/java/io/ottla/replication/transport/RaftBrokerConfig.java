@@ -1,6 +1,7 @@
 package io.ottla.replication.transport;
 
 import io.ottla.platform.disk.Disk;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.copy.CopyContext;
@@ -15,7 +16,7 @@ import java.time.InstantSource;
  *     checkpoints/} and {@code rebuild/}
  * @param network the network of the broker's cluster
  * @param disk used for checkpoints and rebuilds; Ratis writes the journal directly
- * @param clock the source of append timestamps
+ * @param clock the source of the times of entries. It catches up with those that are applied
  * @param settings limits and timeouts
  * @param isExistingMember whether this broker has been a member before. If so, a missing journal
  *     indicates data loss and triggers a rebuild instead of starting an empty replica
@@ -29,14 +30,14 @@ public record RaftBrokerConfig(
     Path directory,
     ClusterNetwork network,
     Disk disk,
-    InstantSource clock,
+    GuardedClock clock,
     ReplicationSettings settings,
     boolean isExistingMember,
     CopyContext copies,
     boolean enforcesErasure) {
   /**
    * Creates the configuration of a broker whose rebuilds need no disk reserve, because its state is
-   * small and contains no records to erase.
+   * small and contains no records to erase or expire.
    */
   public RaftBrokerConfig(
       int brokerId,
@@ -51,7 +52,7 @@ public record RaftBrokerConfig(
         directory,
         network,
         disk,
-        clock,
+        GuardedClock.withoutHistory(clock),
         settings,
         isExistingMember,
         CopyContext.withoutReserve(),

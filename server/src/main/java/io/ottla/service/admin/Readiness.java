@@ -87,7 +87,7 @@ public final class Readiness {
   /**
    * Returns what is unavailable although the server may be ready: publishing to full disks, new
    * Kafka ports and, on a node, administration, individual groups, new clusters and links to other
-   * nodes.
+   * nodes. Also lists the nodes whose clocks are wrong.
    */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
@@ -121,6 +121,7 @@ public final class Readiness {
       warnings.add(RECOVERY_INCOMPLETE);
     }
     warnings.addAll(nodes.members().describeBrokenLinks());
+    warnings.addAll(nodes.describeWrongClocks());
     return warnings;
   }
 

@@ -58,7 +58,7 @@ final class SplitCluster {
         nodes
             .orElseThrow()
             .controllerClient()
-            .split(identity.split(targetBrokers / currentBrokers, cluster.clock().millis()));
+            .split(identity.split(targetBrokers / currentBrokers, cluster.clock().wallMs()));
       }
       return nodes.isEmpty() ? ServiceResult.ok(cluster) : awaitReady(targetBrokers, cluster);
     } catch (CommandRejectedException e) {

@@ -7,6 +7,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.service.consumer.GroupDescription.MemberDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupDescription.Summary;
@@ -173,6 +174,7 @@ public final class DescribeConsumerGroups {
                   return new OwnedPartition(row, owners.getOrDefault(name, OptionalLong.empty()));
                 })
             .toList();
+    ClockReading now = cluster.clock().now();
     return new GroupDescription(
         summary(cluster, group),
         group.header().map(GroupHeader::protocol).orElse(GroupHeader.OTTLA),
@@ -183,8 +185,9 @@ public final class DescribeConsumerGroups {
                         resolver
                             .authorization()
                             .withAuthorizedTopics(cluster.name(), group.name(), member),
-                        lastSeenMs.getOrDefault(
-                            new MemberKey(group.name(), member.id()), member.sinceMs())))
+                        now.toWallMs(
+                            lastSeenMs.getOrDefault(
+                                new MemberKey(group.name(), member.id()), member.sinceMs()))))
             .toList(),
         partitions,
         progress.stream().mapToLong(PartitionProgress::lag).sum(),

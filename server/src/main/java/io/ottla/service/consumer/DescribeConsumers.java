@@ -9,6 +9,7 @@ import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
@@ -100,19 +101,21 @@ public final class DescribeConsumers {
     return coordinators
         .crossCoordinatorRequests()
         .lastSeenMs(cluster, dataGroup, members.keySet())
-        .then(
-            lastSeenTimes ->
-                ServiceResult.ok(toActivities(cluster.name(), members, lastSeenTimes)));
+        .then(lastSeenTimes -> ServiceResult.ok(toActivities(cluster, members, lastSeenTimes)));
   }
 
   private static List<MemberActivity> toActivities(
-      String cluster, Map<MemberKey, Member> members, Map<MemberKey, Long> lastSeenTimes) {
+      ServingCluster cluster, Map<MemberKey, Member> members, Map<MemberKey, Long> lastSeenTimes) {
+    ClockReading now = cluster.clock().now();
     List<MemberActivity> activities = new ArrayList<>();
     members.forEach(
         (key, member) ->
             activities.add(
                 new MemberActivity(
-                    cluster, key, member, lastSeenTimes.getOrDefault(key, member.sinceMs()))));
+                    cluster.name(),
+                    key,
+                    member,
+                    now.toWallMs(lastSeenTimes.getOrDefault(key, member.sinceMs())))));
     return activities;
   }
 

@@ -54,7 +54,7 @@ final class CoordinatorWriter {
             dataGroup.number() - 1,
             Compression.NONE,
             events,
-            clock.millis(),
+            clock.wallMs(),
             new PartitionAppend.Condition.Term(term),
             System.nanoTime() + SEND_TIMEOUT.toNanos());
     return dataGroup.accumulator().append(append).await();
@@ -94,7 +94,7 @@ final class CoordinatorWriter {
     ByteBuffer batch =
         dataGroup
             .accumulator()
-            .buildBatch(new PartitionAppend.Events(Compression.NONE, records, clock.millis()));
+            .buildBatch(new PartitionAppend.Events(Compression.NONE, records, clock.wallMs()));
     return DataEntryCodec.encode(
         List.of(
             new DataCommand.Append(

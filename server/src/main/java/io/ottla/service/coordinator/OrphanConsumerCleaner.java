@@ -32,7 +32,7 @@ final class OrphanConsumerCleaner {
     }
     List<Long> orphanIds = new ArrayList<>();
     for (Consumer consumer : cluster.view().consumers()) {
-      boolean isOld = ageMs.applyAsLong(consumer.createdAtMs()) > MIN_AGE.toMillis();
+      boolean isOld = ageMs.applyAsLong(consumer.guardedCreatedAtMs()) > MIN_AGE.toMillis();
       if (isOld && orphanIds.size() < MAX_DELETIONS_PER_RUN && isOrphan(cluster, consumer)) {
         orphanIds.add(consumer.id());
       }

@@ -198,7 +198,7 @@ public final class DeploymentStatsCollector {
   private Lag lag(Cluster cluster, Group group, String topic, long events) {
     OptionalLong ageMs =
         events == 0 ? OptionalLong.of(0) : timeLagSampler.lagMs(cluster, group.name(), topic);
-    return new Lag(group.name(), topic, events, ageMs, group.idleMs(cluster.clock().wallMs()));
+    return new Lag(group.name(), topic, events, ageMs, group.idleMs(cluster.clock().millis()));
   }
 
   private static List<TopicStats> topicStats(Cluster cluster) {

@@ -102,7 +102,7 @@ public final class SummarizeGroups {
               : recentActivity.stream()
                   .flatMap(activity -> activity.lag(group.name()).stream())
                   .toList(),
-          group.idleMs(cluster.clock().wallMs()));
+          group.idleMs(cluster.clock().millis()));
     };
   }
 

@@ -206,7 +206,7 @@ public final class AppendBatches {
       Delay latest = Collections.max(valid.delays(), Comparator.comparingLong(Delay::dueMs));
       Optional<ServiceError> error =
           EventRules.validateDelay(
-              topic, latest.dueMs() - cluster.clock().millis(), DueTime.HEADER);
+              topic, latest.dueMs() - cluster.clock().wallMs(), DueTime.HEADER);
       if (error.isPresent()) {
         return new BatchValidationResult.Invalid(
             BatchValidationResult.Reason.INVALID_DUE_TIME,

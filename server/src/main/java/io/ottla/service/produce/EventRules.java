@@ -12,7 +12,6 @@ import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.TimestampRange;
 import java.nio.charset.StandardCharsets;
-import java.time.InstantSource;
 import java.util.Optional;
 
 /** Validation and compression rules for events written to a topic. Stateless. */
@@ -118,7 +117,7 @@ final class EventRules {
   }
 
   private static Optional<ServiceError> validateDueTime(
-      Topic topic, Event event, InstantSource clock) {
+      Topic topic, Event event, GuardedClock clock) {
     if (event.delayMs() > 0) {
       return validateDelay(topic, event.delayMs(), "delay_ms");
     }
@@ -128,7 +127,7 @@ final class EventRules {
     }
     return dueMs == DueTime.NONE
         ? Optional.empty()
-        : validateDelay(topic, dueMs - clock.millis(), "due_at");
+        : validateDelay(topic, dueMs - clock.wallMs(), "due_at");
   }
 
   /**

@@ -27,7 +27,7 @@ public record Job(QueueEvent event, JobState state, List<Entry> history) {
     if (state == JobState.UNSCANNED && dueMs == 0) {
       dueMs = DueTime.of(event.record().headers());
     }
-    if (state == JobState.BLOCKED && dueMs <= event.partition().cluster().clock().millis()) {
+    if (state == JobState.BLOCKED && dueMs <= event.partition().cluster().clock().wallMs()) {
       // Without a delay, the queue has only an estimate of when the event arrived.
       return Optional.empty();
     }

@@ -459,7 +459,7 @@ public final class Jobs {
   private static ServiceResult<List<Ack>> checkRetention(Job job, long dueMs) {
     QueuePartition partition = job.event().partition();
     long offset = job.event().offset();
-    long delayMs = dueMs - partition.cluster().clock().millis();
+    long delayMs = dueMs - partition.cluster().clock().wallMs();
     return partition.validate(
         List.of(new Ack(AckType.POSTPONE, 0, offset, offset + 1, delayMs, "")));
   }

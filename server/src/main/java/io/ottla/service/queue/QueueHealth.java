@@ -48,7 +48,7 @@ public enum QueueHealth {
   public static QueueHealth of(
       ServedQueue served, QueueCounts counts, Optional<LastSeen> lastSeen, boolean isBlocked) {
     Queue queue = served.queue();
-    long nowMs = served.cluster().clock().millis();
+    long nowMs = served.cluster().clock().wallMs();
     LastSeen seen = lastSeen.orElse(new LastSeen(nowMs, nowMs, 0, 0));
     if (!served.hasTopic()) {
       return NO_TOPIC;
@@ -57,7 +57,8 @@ public enum QueueHealth {
         queue.sources().stream()
             .mapToLong(QueueSource::expiredAtMs)
             .reduce(seen.lossMs(), Math::max);
-    if (nowMs - lossMs < LOSS_PERIOD_MS) {
+    // A loss can be in the future after the clock was set back.
+    if (Math.abs(nowMs - lossMs) < LOSS_PERIOD_MS) {
       return LOSING_EVENTS;
     }
     if (counts.filterFails()) {

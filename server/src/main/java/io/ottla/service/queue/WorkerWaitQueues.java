@@ -5,6 +5,7 @@ import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.QueueQuery.Due;
 import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.ArrayList;
@@ -49,12 +50,13 @@ final class WorkerWaitQueues {
   /**
    * When the head worker must query the partitions again if nothing wakes it.
    *
-   * @param startMs the time of the last query on the cluster's clock, to which the delay refers
+   * @param start the time of the last query, to which the delay refers
    */
-  private record NextCheck(ServingCluster cluster, long startNanos, long startMs, long delayMs) {
+  private record NextCheck(
+      ServingCluster cluster, long startNanos, ClockReading start, long delayMs) {
     static NextCheck of(ServedQueue queue, Function<QueuePartition, Optional<Due>> dueEvents) {
       long startNanos = System.nanoTime();
-      long startMs = queue.cluster().clock().millis();
+      ClockReading start = queue.cluster().clock().now();
       // A partition that is unavailable, or whose due events cannot be reserved, is polled.
       long retryMs = queue.queue().settings().paused() ? Long.MAX_VALUE : MAX_POLL_INTERVAL_MS;
       long delayMs =
@@ -62,10 +64,13 @@ final class WorkerWaitQueues {
               .map(dueEvents)
               .mapToLong(due -> due.map(Due::untilDueMs).filter(ms -> ms > 0).orElse(retryMs))
               .reduce(Long.MAX_VALUE, Math::min);
-      return new NextCheck(queue.cluster(), startNanos, startMs, delayMs);
+      return new NextCheck(queue.cluster(), startNanos, start, delayMs);
     }
 
-    /** Blocks until the check is due, the waiter is woken or the deadline passes. */
+    /**
+     * Blocks until the check is due, the clock has stepped, the waiter is woken or the deadline
+     * passes.
+     */
     void await(Waiter waiter, long deadlineNanos) throws InterruptedException {
       long remainingMs = delayMs;
       do {
@@ -74,7 +79,8 @@ final class WorkerWaitQueues {
         if (waiter.await(Math.min(sleepNanos, deadlineNanos - System.nanoTime()))) {
           return;
         }
-        remainingMs = delayMs - (cluster.clock().millis() - startMs);
+        ClockReading now = cluster.clock().now();
+        remainingMs = now.stepMsSince(start) == 0 ? delayMs - (now.wallMs() - start.wallMs()) : 0;
       } while (remainingMs > 0
           && deadlineNanos - System.nanoTime() > 0
           && cluster.stateTracker().isIdleSince(startNanos));

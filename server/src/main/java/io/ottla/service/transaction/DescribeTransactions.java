@@ -7,7 +7,9 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.transaction.TransactionalId;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -18,7 +20,8 @@ import java.util.List;
  */
 public record DescribeTransactions(TopicResolver resolver) {
   /** An open transaction, with only those partitions that the principal is authorized to see. */
-  public record TransactionDescription(TransactionalId id, List<BlockedPartition> partitions) {}
+  public record TransactionDescription(
+      TransactionalId id, Instant startedAt, List<BlockedPartition> partitions) {}
 
   /**
    * A partition in which an open transaction keeps {@code read_committed} consumers from advancing.
@@ -83,13 +86,16 @@ public record DescribeTransactions(TopicResolver resolver) {
 
   private List<TransactionDescription> describe(
       ServingCluster cluster, List<TransactionReport> reports) {
+    ClockReading now = cluster.clock().now();
     return reports.stream()
         .flatMap(report -> report.coordinatedIds().stream())
         .sorted(Comparator.comparingLong(TransactionalId::phaseStartMs))
         .map(
             id ->
                 new TransactionDescription(
-                    id, blockedPartitions(cluster, reports, id.producer().producerId())))
+                    id,
+                    Instant.ofEpochMilli(now.toWallMs(id.phaseStartMs())),
+                    blockedPartitions(cluster, reports, id.producer().producerId())))
         .filter(
             description ->
                 !description.partitions().isEmpty()

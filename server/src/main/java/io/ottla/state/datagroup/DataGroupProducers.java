@@ -1,5 +1,6 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
 import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
@@ -175,7 +176,8 @@ final class DataGroupProducers {
       Optional<DedupToken> token,
       RecordBatch batch,
       long baseOffset,
-      long nowMs) {
+      ClockReading now) {
+    long nowMs = now.guardedMs();
     switch (token.orElse(null)) {
       case null -> {}
       case IdDedupToken _ -> {} // recorded by EventIdTracker
@@ -185,7 +187,7 @@ final class DataGroupProducers {
               .producers()
               .recordAppend(
                   replica.config().usesLogAppendTime()
-                      ? sequenceToken.withTimestamp(nowMs)
+                      ? sequenceToken.withTimestamp(now.wallMs())
                       : sequenceToken,
                   baseOffset,
                   batch.recordCount(),

@@ -432,7 +432,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       lastContentIndex = entry.index();
     }
     eventIds.advanceTo(entry.appendTimeMs());
-    queues.table().advanceTo(entry.appendTimeMs());
+    queues.table().advanceTo(entry.time());
     for (DataCommand command : commands) {
       results.add(apply(command, entry, results.size()));
     }

@@ -4,6 +4,7 @@ import static io.ottla.state.transaction.TransactionResult.BUSY;
 import static io.ottla.state.transaction.TransactionResult.DONE;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.OfQueue;
@@ -232,7 +233,7 @@ public final class DataGroupTransactions implements StateComponent {
         .queryQueue(
             new QueueKey(queueCommand.topicId(), queueCommand.partition(), queueCommand.sourceId()),
             request.rules(),
-            0,
+            ClockReading.of(0),
             state ->
                 request.acks().stream().allMatch(state::leaseHoldsAll)
                     ? DONE

@@ -1,5 +1,6 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.EvictSequences;
 import io.ottla.state.group.model.GroupTable;
@@ -77,13 +78,13 @@ public interface LeaderReplica {
   AttemptTable webhookAttempts();
 
   /**
-   * Runs a query against a queue's state as an entry appended at {@code clockMs} would see it.
+   * Runs a query against a queue's state as an entry appended at {@code time} would see it.
    *
    * @return the query's result, or empty if the partition does not exist or the queue is not open
    *     in it
    */
   default <T> Optional<T> queryQueue(
-      QueueKey key, QueueRules rules, long clockMs, Function<QueueView, T> query) {
+      QueueKey key, QueueRules rules, ClockReading time, Function<QueueView, T> query) {
     return reader()
         .offsets(key.topicId(), key.partition())
         .flatMap(
@@ -92,7 +93,7 @@ public interface LeaderReplica {
                     .query(
                         key,
                         rules,
-                        clockMs,
+                        time,
                         offsets.lastStableOffset(),
                         view -> query.apply(view.withLogEndOffset(offsets.logEndOffset()))));
   }

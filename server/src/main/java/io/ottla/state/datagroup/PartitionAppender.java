@@ -160,11 +160,11 @@ final class PartitionAppender {
     boolean usesLogAppendTime = replica.config().usesLogAppendTime();
     ByteBuffer bytes =
         usesLogAppendTime
-            ? BatchPatch.withLogAppendTime(append.batch(), entry.appendTimeMs())
+            ? BatchPatch.withLogAppendTime(append.batch(), entry.wallTimeMs())
             : append.batch();
     state.changes().beforeChange(replica.metadata().id());
     long baseOffset = segmentLimit.append(replica, bytes, (int) entry.term(), entry);
-    producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
+    producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.time());
     if (!append.delays().isEmpty()) {
       state
           .queues()
@@ -187,7 +187,7 @@ final class PartitionAppender {
     }
     listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
     return new CommandResult.Appended(
-        baseOffset, usesLogAppendTime ? entry.appendTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
+        baseOffset, usesLogAppendTime ? entry.wallTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
   }
 
   /**

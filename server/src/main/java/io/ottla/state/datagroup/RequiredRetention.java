@@ -1,5 +1,6 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.segment.SegmentSummary;
 import java.util.Arrays;
@@ -18,8 +19,8 @@ public record RequiredRetention(long ageMs, long newerBytes) {
   /** The requirement of a topic without scheduled events. */
   public static final RequiredRetention NONE = new RequiredRetention(-1, -1);
 
-  /** Computes the requirement of a partition's events that are due after {@code nowMs}. */
-  public static RequiredRetention of(LeaderReplica leader, PartitionId id, long nowMs) {
+  /** Computes the requirement of a partition's events that are due after {@code now}. */
+  public static RequiredRetention of(LeaderReplica leader, PartitionId id, ClockReading now) {
     List<SegmentSummary> segments = leader.reader().segments(id.topicId(), id.partition());
     long[] baseOffsets = segments.stream().mapToLong(SegmentSummary::baseOffset).toArray();
     long[] latestDueMs = new long[segments.size()];
@@ -40,8 +41,8 @@ public record RequiredRetention(long ageMs, long newerBytes) {
     long newerBytes = 0;
     for (int i = segments.size() - 1; i >= 0; i--) {
       SegmentSummary segment = segments.get(i);
-      if (latestDueMs[i] > nowMs && segment.sizeBytes() > 0) {
-        long ageMs = latestDueMs[i] - segment.lastAppendTimeMs();
+      if (latestDueMs[i] > now.wallMs() && segment.sizeBytes() > 0) {
+        long ageMs = latestDueMs[i] - now.toWallMs(segment.lastAppendTimeMs());
         required = required.max(new RequiredRetention(ageMs, newerBytes));
       }
       newerBytes += segment.sizeBytes();

@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.schema.SchemaRegistry;
 import java.util.Collection;
@@ -429,14 +430,15 @@ public final class ClusterView {
     return with(topics.with(topic, appliedIndex));
   }
 
-  ClusterView without(Topic topic, long nowMs) {
+  ClusterView without(Topic topic, ClockReading now) {
     var deleted =
         new DeletedTopic(
             topic.name(),
             topic.groupOfPartition().getFirst(),
             counters.producersRegistered,
             appliedIndex,
-            nowMs);
+            now.wallMs(),
+            now.guardedMs());
     return with(topics.without(topic, appliedIndex).with(deleted));
   }
 

@@ -10,14 +10,16 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  * @param firstGroup the data group that held partition 0
  * @param producersRegistered the number of producer ids allocated at the time of the deletion
  * @param index an index in the metadata group's journal, used to order deletions
- * @param deletedAtMs the append time of the deletion, in epoch milliseconds
+ * @param deletedAtMs by the wall clock, in epoch milliseconds
+ * @param guardedDeletedAtMs the same moment by the guarded clock, which orders restore points
  */
 public record DeletedTopic(
     @JsonProperty("name") String name,
     @JsonProperty("first_group") int firstGroup,
     @JsonProperty("producers_registered") long producersRegistered,
     @JsonProperty("index") long index,
-    @JsonProperty("deleted_at_ms") long deletedAtMs) {
+    @JsonProperty("deleted_at_ms") long deletedAtMs,
+    @JsonProperty("guarded_deleted_at_ms") long guardedDeletedAtMs) {
   /** The maximum number of tombstones. The oldest is evicted first. */
   static final int MAX_TRACKED_NAMES = 4_000;
 }

@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicatedState.Capture;
@@ -95,7 +96,7 @@ public final class MetadataStateMachine implements ReplicatedState {
           "entry out of order: index=" + entry.index() + " appliedIndex=" + before.appliedIndex());
     }
     MetadataCommand command = MetadataCodec.decodeCommand(entry.payload());
-    Transition transition = apply(before, command, entry.appendTimeMs());
+    Transition transition = apply(before, command, entry.time());
     onEntry.accept(before, entry);
     publish(transition.view.withAppliedIndex(entry.index()));
     return transition.result;
@@ -106,7 +107,7 @@ public final class MetadataStateMachine implements ReplicatedState {
    * replica.
    */
   public static ClusterView applyToView(ClusterView view, Entry next) throws IOException {
-    return apply(view, MetadataCodec.decodeCommand(next.payload()), next.appendTimeMs())
+    return apply(view, MetadataCodec.decodeCommand(next.payload()), next.time())
         .view
         .withAppliedIndex(next.index());
   }
@@ -129,12 +130,12 @@ public final class MetadataStateMachine implements ReplicatedState {
 
   /** Returns what a command would do to a view, apart from timestamps. Has no side effects. */
   public static Transition simulate(ClusterView view, MetadataCommand command) {
-    return apply(view, command, 0);
+    return apply(view, command, ClockReading.of(0));
   }
 
   /** Executes a command, and discards its effect if it exceeds a limit. */
-  private static Transition apply(ClusterView view, MetadataCommand command, long nowMs) {
-    Transition transition = execute(view, command, nowMs);
+  private static Transition apply(ClusterView view, MetadataCommand command, ClockReading now) {
+    Transition transition = execute(view, command, now);
     return MetadataUsage.check(view, command, transition.view)
         .map(exceeded -> new Transition(view, new MetadataResult.OverLimit(exceeded)))
         .orElse(transition);
@@ -148,35 +149,35 @@ public final class MetadataStateMachine implements ReplicatedState {
     return new Transition(view.with(writers), new MetadataResult.BackupWritersSet());
   }
 
-  private static Transition execute(ClusterView view, MetadataCommand command, long nowMs) {
+  private static Transition execute(ClusterView view, MetadataCommand command, ClockReading now) {
     if (command instanceof MetadataCommand.SetLimits set) {
       return setLimits(view, set);
     }
     if (command instanceof InitializeCluster initialize) {
-      return initialize(view, initialize.identity(), nowMs);
+      return initialize(view, initialize.identity(), now);
     }
     if (view.identity().isEmpty()) {
       return new Transition(view, new MetadataResult.NotInitialized());
     }
     ClusterIdentity identity = view.identity().get();
     return switch (command) {
-      case InitializeCluster initialize -> initialize(view, initialize.identity(), nowMs);
+      case InitializeCluster initialize -> initialize(view, initialize.identity(), now);
       case MetadataCommand.SetLimits set -> setLimits(view, set);
       case MetadataCommand.SetBackupDamage set -> setBackupDamage(view, set.damage());
       case MetadataCommand.SetBackupWriters set -> setBackupWriters(view, set.writers());
       case MetadataCommand.SplitCells split -> split(view, identity, split.identity());
-      case CreateTopic create -> createTopic(view, identity, create, nowMs);
-      case AlterTopic alter -> alterTopic(view, identity, alter, nowMs);
+      case CreateTopic create -> createTopic(view, identity, create, now);
+      case AlterTopic alter -> alterTopic(view, identity, alter, now);
       case MetadataCommand.RecordRejectedTopic rejected ->
           new Transition(
-              view.with(new RejectedTopic(rejected.name(), nowMs)),
+              view.with(new RejectedTopic(rejected.name(), now.guardedMs())),
               new MetadataResult.RejectedTopicRecorded());
-      case DeleteTopic delete -> deleteTopic(view, delete, nowMs);
-      case RegisterConsumer register -> registerConsumer(view, identity, register, nowMs);
+      case DeleteTopic delete -> deleteTopic(view, delete, now);
+      case RegisterConsumer register -> registerConsumer(view, identity, register, now);
       case UnregisterConsumer unregister ->
           new Transition(
               view.withoutConsumer(unregister.id()), new MetadataResult.ConsumerUnregistered());
-      case RegisterProducer register -> registerProducer(view, identity, register, nowMs);
+      case RegisterProducer register -> registerProducer(view, identity, register, now);
       case AllocateProducerIds allocate -> allocateProducerIds(view, identity, allocate.count());
       case ExpireProducers expire ->
           new Transition(
@@ -191,7 +192,7 @@ public final class MetadataStateMachine implements ReplicatedState {
                   : view,
               new MetadataResult.RestoreAbandoned());
 
-      case MetadataCommand.PutTopics put -> putTopics(view, put.topics(), nowMs);
+      case MetadataCommand.PutTopics put -> putTopics(view, put.topics(), now);
       case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
       case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
       case MetadataCommand.ChangeSchemas change -> changeSchemas(view, change);
@@ -206,7 +207,8 @@ public final class MetadataStateMachine implements ReplicatedState {
     return new Transition(view.with(command.limits()), new MetadataResult.LimitsSet());
   }
 
-  private static Transition initialize(ClusterView view, ClusterIdentity identity, long nowMs) {
+  private static Transition initialize(
+      ClusterView view, ClusterIdentity identity, ClockReading now) {
     if (view.identity().isPresent()) {
       return new Transition(view, new MetadataResult.Initialized(view.identity().get()));
     }
@@ -220,7 +222,7 @@ public final class MetadataStateMachine implements ReplicatedState {
             Names.CONSUMER_OFFSETS,
             allGroups,
             TopicConfig.ofConsumerOffsets(identity.retentionHours()),
-            nowMs);
+            now.wallMs());
     return new Transition(
         view.with(identity).with(offsetsTopic), new MetadataResult.Initialized(identity));
   }
@@ -254,7 +256,7 @@ public final class MetadataStateMachine implements ReplicatedState {
   }
 
   private static Transition createTopic(
-      ClusterView view, ClusterIdentity identity, CreateTopic command, long nowMs) {
+      ClusterView view, ClusterIdentity identity, CreateTopic command, ClockReading now) {
     Optional<Topic> existing = view.topic(command.name()).or(() -> view.topic(command.id()));
     if (existing.isPresent()) {
       Topic topic = existing.get();
@@ -271,7 +273,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     List<Integer> groups =
         assignGroups(view, identity, command.firstGroup(), 0, command.partitions());
     Topic topic =
-        new Topic(command.id(), command.name(), groups, command.config(), nowMs)
+        new Topic(command.id(), command.name(), groups, command.config(), now.wallMs())
             .with(command.precedence());
     return new Transition(
         view.with(topic)
@@ -333,12 +335,12 @@ public final class MetadataStateMachine implements ReplicatedState {
     return updated;
   }
 
-  private static Transition putTopics(ClusterView view, List<Topic> topics, long nowMs) {
+  private static Transition putTopics(ClusterView view, List<Topic> topics, ClockReading now) {
     ClusterView updated = view;
     for (Topic topic : topics) {
       Optional<Topic> replaced =
           updated.topic(topic.name()).filter(old -> !old.id().equals(topic.id()));
-      updated = (replaced.isEmpty() ? updated : updated.without(replaced.get(), nowMs)).with(topic);
+      updated = (replaced.isEmpty() ? updated : updated.without(replaced.get(), now)).with(topic);
     }
     return new Transition(updated, new MetadataResult.TopicsRestored());
   }
@@ -391,7 +393,7 @@ public final class MetadataStateMachine implements ReplicatedState {
   }
 
   private static Transition alterTopic(
-      ClusterView view, ClusterIdentity identity, AlterTopic command, long nowMs) {
+      ClusterView view, ClusterIdentity identity, AlterTopic command, ClockReading now) {
     Optional<Topic> existing = view.topic(command.id());
     if (existing.isEmpty()) {
       return new Transition(view, new MetadataResult.TopicUnknown());
@@ -412,7 +414,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     groups.addAll(
         assignGroups(
             view, identity, command.firstGroup(), topic.partitions(), command.partitions()));
-    Topic altered = topic.altered(command.config(), groups, nowMs);
+    Topic altered = topic.altered(command.config(), groups, now.guardedMs());
     return new Transition(
         view.with(altered).with(view.counters().plusPartitions(addedPartitions)),
         new MetadataResult.TopicAltered(altered));
@@ -430,7 +432,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     return view.compactionConflict(topic, config).map(MetadataResult.class::cast);
   }
 
-  private static Transition deleteTopic(ClusterView view, DeleteTopic command, long nowMs) {
+  private static Transition deleteTopic(ClusterView view, DeleteTopic command, ClockReading now) {
     Optional<Topic> existing = view.topic(command.id());
     if (existing.isEmpty()) {
       return new Transition(view, new MetadataResult.TopicUnknown());
@@ -439,33 +441,33 @@ public final class MetadataStateMachine implements ReplicatedState {
     if (topic.internal()) {
       return new Transition(view, new MetadataResult.TopicInternal(topic));
     }
-    ClusterView updated = view.without(topic, nowMs);
+    ClusterView updated = view.without(topic, now);
     for (Map.Entry<Long, Long> loss : command.expiredBySource().entrySet()) {
       Optional<Queue> queue =
           updated
               .queueOfSource(loss.getKey())
-              .map(before -> before.plusExpired(loss.getKey(), loss.getValue(), nowMs));
+              .map(before -> before.plusExpired(loss.getKey(), loss.getValue(), now.wallMs()));
       updated = queue.isEmpty() ? updated : updated.withQueue(queue.get().name(), queue);
     }
     return new Transition(updated, new MetadataResult.TopicDeleted(topic));
   }
 
   private static Transition registerConsumer(
-      ClusterView view, ClusterIdentity identity, RegisterConsumer command, long nowMs) {
+      ClusterView view, ClusterIdentity identity, RegisterConsumer command, ClockReading now) {
     ClusterView.Counters counters = view.counters().plusConsumer();
     long id = identity.idOf(counters.consumersRegistered());
     Consumer consumer =
-        new Consumer(id, command.group().orElse("consumer-" + id), nowMs, command.owner());
+        new Consumer(id, command.group().orElse("consumer-" + id), now, command.owner());
     return new Transition(
         view.with(consumer).with(counters), new MetadataResult.ConsumerRegistered(consumer));
   }
 
   private static Transition registerProducer(
-      ClusterView view, ClusterIdentity identity, RegisterProducer command, long nowMs) {
+      ClusterView view, ClusterIdentity identity, RegisterProducer command, ClockReading now) {
     ClusterView.Counters counters = view.counters().plusProducer();
     Producer producer =
         new Producer(
-            identity.idOf(counters.producersRegistered()), command.name(), nowMs, command.owner());
+            identity.idOf(counters.producersRegistered()), command.name(), now, command.owner());
     return new Transition(
         view.with(producer).with(counters), new MetadataResult.ProducerRegistered(producer));
   }

@@ -7,7 +7,7 @@ import java.time.Duration;
  * A topic whose explicit creation was rejected. Creating it automatically would silently replace
  * the requested settings with the defaults. Immutable.
  *
- * @param timeMs the time of the rejection, in epoch milliseconds
+ * @param timeMs the guarded time of the rejection
  */
 public record RejectedTopic(
     @JsonProperty("name") String name, @JsonProperty("time_ms") long timeMs) {

@@ -86,7 +86,7 @@ public record Topic(
    * Returns a copy with a new configuration and possibly more partitions.
    *
    * @param groups the data group of each partition, including any new ones
-   * @param nowMs the time of the change, in milliseconds since the epoch
+   * @param nowMs the guarded time of the change
    */
   public Topic altered(TopicConfig newConfig, List<Integer> groups, long nowMs) {
     List<TopicExpansion> updated = new ArrayList<>(expansions);

@@ -272,6 +272,28 @@ final class DeliveryCursor {
     return withoutExcluded(ranges);
   }
 
+  /**
+   * Moves {@code taken} back to the present, so that later events wait for their due times. The
+   * events that it has passed become excluded, so that they are not taken twice.
+   */
+  void onClockSetBack(DueIndex index, long nowMs) {
+    Position present = Position.endOf(nowMs);
+    if (!taken.isAfter(present)) {
+      return;
+    }
+    List<DeliveryRange> passed = new ArrayList<>();
+    index.forEach(
+        entry -> {
+          boolean isBehindCursor = skippedFrom <= entry.offset() && entry.offset() < nextOffset;
+          if (isBehindCursor && entry.isAfter(present) && !entry.isAfter(taken)) {
+            DeliveryRange.unleased(entry.offset(), entry.offset() + 1, 0, entry.dueMs())
+                .appendTo(passed);
+          }
+        });
+    excluded.addAll(passed);
+    taken = present;
+  }
+
   /** Advances the cursor of a scanned queue, which never has skipped events. */
   void moveTo(long offset) {
     skippedFrom = offset;

@@ -67,6 +67,10 @@ public record DeliveryRange(
     return new DeliveryRange(first, end, deliveries, dueMs, lease, reason, expired);
   }
 
+  DeliveryRange withDueMs(long timeMs) {
+    return new DeliveryRange(first, end, deliveries, timeMs, lease, reason, expiredLease);
+  }
+
   DeliveryRange withoutLeaseOrReason() {
     return unleased(first, end, deliveries, dueMs);
   }

@@ -54,7 +54,11 @@ final class JobUpdate {
   }
 
   private boolean needsExpediting() {
-    return dueMs < command.publishedDueMs() && !state.expedited.overlaps(job.first(), job.end());
+    return overridesOtherTime() && !state.expedited.overlaps(job.first(), job.end());
+  }
+
+  private boolean overridesOtherTime() {
+    return dueMs < command.publishedDueMs() || (job.deliveries() > 0 && dueMs > view.nowMs);
   }
 
   ChangeJobResult apply() {
@@ -81,9 +85,10 @@ final class JobUpdate {
   }
 
   private void reschedule() {
-    if (needsExpediting()) {
-      state.expedited.add(
-          DeliveryRange.unleased(job.first(), job.end(), 0, command.publishedDueMs()));
+    if (overridesOtherTime()) {
+      long untilMs = Math.max(dueMs, command.publishedDueMs());
+      state.expedited.remove(job.first(), job.end());
+      state.expedited.add(DeliveryRange.unleased(job.first(), job.end(), 0, untilMs));
     }
     var updated =
         new DeliveryRange(job.first(), job.end(), job.deliveries(), dueMs, 0, job.reason());

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,16 @@ final class LeasedRangeSet {
     long countBefore = eventCount;
     within(first, end).forEach(this::remove);
     return countBefore - eventCount;
+  }
+
+  /** Replaces the expiry time and the take time of each range. */
+  void replaceTimes(LongUnaryOperator newTimeMs) {
+    takeTimes.replaceDueTimes(range -> newTimeMs.applyAsLong(range.dueMs()));
+    for (DeliveryRange range : List.copyOf(byOffset.values())) {
+      DeliveryRange moved = range.withDueMs(newTimeMs.applyAsLong(range.dueMs()));
+      byDue.put(moved, byDue.remove(range));
+      byOffset.put(moved.first(), moved);
+    }
   }
 
   private void updateTotals(DeliveryRange range, int sign) {

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +61,10 @@ final class PackedRangeSet {
   private static final int HAS_REASON = 2;
   private static final int HAS_EXPIRED_LEASE = 4;
   private static final int FLAG_BITS = 3;
+
+  /** The number of ranges that {@link #replaceDueTimes} decodes at once. */
+  private static final int RANGES_PER_REPLACEMENT = 1000;
+
   private static final DeliveryRange PAGE_START = DeliveryRange.unleased(0, 0, 0, 0);
 
   /** Shared by all empty sets, which are the large majority. Never modified. */
@@ -200,6 +205,17 @@ final class PackedRangeSet {
       }
     }
     return slices;
+  }
+
+  /** Gives each range a new due time. */
+  void replaceDueTimes(ToLongFunction<DeliveryRange> newDueMs) {
+    List<DeliveryRange> ranges = within(0, QueueState.NEVER, RANGES_PER_REPLACEMENT);
+    while (!ranges.isEmpty()) {
+      long end = ranges.getLast().end();
+      remove(ranges.getFirst().first(), end);
+      addAll(ranges.stream().map(range -> range.withDueMs(newDueMs.applyAsLong(range))).toList());
+      ranges = within(end, QueueState.NEVER, RANGES_PER_REPLACEMENT);
+    }
   }
 
   /** Visits the ranges in offset order, decoding one page at a time. */

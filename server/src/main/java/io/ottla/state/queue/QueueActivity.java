@@ -82,6 +82,14 @@ public final class QueueActivity {
     failed = Math.clamp(failed + events, 0, Integer.MAX_VALUE);
   }
 
+  void onClockSetBack(ClockStep step) {
+    lastInterval = step.shift(lastInterval * INTERVAL_MS) / INTERVAL_MS;
+    sinceMs = sinceMs == Long.MIN_VALUE ? sinceMs : step.shift(sinceMs);
+    lastWorkerMs = step.shift(lastWorkerMs);
+    lastAcceptMs = step.shift(lastAcceptMs);
+    lastUnreadableMs = step.shift(lastUnreadableMs);
+  }
+
   private void advanceTo(long interval) {
     if (interval <= lastInterval) {
       return;

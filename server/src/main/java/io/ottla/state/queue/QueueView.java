@@ -28,6 +28,9 @@ public final class QueueView {
   final QueueRules rules;
   final long nowMs;
 
+  /** Whether a {@link ClockStep} has yet to be applied, which the entry of any take does. */
+  private final boolean hasClockStepped;
+
   /** The partition's last stable offset. */
   final long stableOffset;
 
@@ -47,12 +50,14 @@ public final class QueueView {
       DueIndex index,
       QueueRules rules,
       long nowMs,
+      boolean hasClockStepped,
       long stableOffset,
       long maxLeasedRanges) {
     this.state = state;
     this.index = index;
     this.rules = rules;
     this.nowMs = nowMs;
+    this.hasClockStepped = hasClockStepped;
     this.stableOffset = stableOffset;
     this.endOffset = state.scan == null ? stableOffset : state.cursor.nextOffset();
     this.maxLeasedRanges = maxLeasedRanges;
@@ -165,6 +170,9 @@ public final class QueueView {
 
   /** Returns the time until a take can make progress, which is zero or negative if it can now. */
   public long timeUntilDueMs() {
+    if (hasClockStepped) {
+      return 0;
+    }
     if (rules.ordered()) {
       return Math.max(dueMs(lowestUnfinished()), state.leased.lastDueMs()) - nowMs;
     }

@@ -132,7 +132,7 @@ public final class ScanView {
   }
 
   private boolean hasRecentError() {
-    return nowMs - scan.lastErrorMs < RECENT_ERROR_MS;
+    return Math.abs(nowMs - scan.lastErrorMs) < RECENT_ERROR_MS;
   }
 
   /** Returns the errors of a failing filter that its last run does not show, or else 0. */

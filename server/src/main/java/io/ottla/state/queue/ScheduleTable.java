@@ -94,8 +94,13 @@ public final class ScheduleTable {
   }
 
   /** Returns whether an entry that is appended at the given time causes a {@link #sweep}. */
-  boolean isSweepDue(long appendTimeMs) {
-    return appendTimeMs - appendTimeMs % SWEEP_INTERVAL_MS > clock.getAsLong();
+  boolean isSweepDue(long wallTimeMs) {
+    return wallTimeMs - wallTimeMs % SWEEP_INTERVAL_MS > clock.getAsLong();
+  }
+
+  /** Keeps the remaining time for which restored entries are retained. */
+  void apply(ClockStep step) {
+    indexes.values().forEach(index -> index.retainedUntilMs = step.shift(index.retainedUntilMs));
   }
 
   /** Frees the entries that are due and that no queue needs. */

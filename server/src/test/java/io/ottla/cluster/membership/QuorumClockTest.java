@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.membership.QuorumClock.PeerTime;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -16,7 +18,9 @@ class QuorumClockTest {
   private static long quorumTimeMs(long localMs, Long... peerTimesMs) {
     InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(localMs));
     return new QuorumClock(
-            clock, () -> Stream.of(peerTimesMs).map(ms -> new PeerTime(ms, ms)).toList())
+            clock,
+            () -> Stream.of(peerTimesMs).map(ms -> new PeerTime(ms, ms)).toList(),
+            _ -> false)
         .millis();
   }
 
@@ -27,7 +31,32 @@ class QuorumClockTest {
     List<PeerTime> peers =
         List.of(new PeerTime(NOW_MS - 300, NOW_MS + 5), new PeerTime(NOW_MS - 200, NOW_MS + 5));
 
-    assertThat(new QuorumClock(local, () -> peers).millis()).isEqualTo(NOW_MS);
+    assertThat(new QuorumClock(local, () -> peers, _ -> false).millis()).isEqualTo(NOW_MS);
+  }
+
+  @Test
+  void aDelayWaitsForNewPeerTimesAfterASuspension() {
+    var localMs = new AtomicLong(NOW_MS);
+    var peerMs = new AtomicLong(NOW_MS);
+    var heardNanos = new AtomicLong();
+    var clock =
+        new QuorumClock(
+            () -> Instant.ofEpochMilli(localMs.get()),
+            () -> Collections.nCopies(2, new PeerTime(peerMs.get(), peerMs.get())),
+            sinceNanos -> {
+              boolean isExpected = heardNanos.get() - sinceNanos < 0;
+              if (isExpected) {
+                peerMs.set(localMs.get());
+                heardNanos.set(System.nanoTime());
+              }
+              return isExpected;
+            });
+    heardNanos.set(System.nanoTime());
+
+    localMs.addAndGet(YEAR_MS);
+
+    assertThat(clock.millis()).isEqualTo(NOW_MS);
+    assertThat(clock.confirmedMillis()).isEqualTo(NOW_MS + YEAR_MS);
   }
 
   @Test

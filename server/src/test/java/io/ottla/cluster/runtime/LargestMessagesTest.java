@@ -201,7 +201,7 @@ class LargestMessagesTest {
     for (Class<?> query : QueueQuery.class.getPermittedSubclasses()) {
       requests.add(
           new LeaderQuery.QueuePartitionsQuery<>(
-              queue.keys(), queue.rules(), queue.clockMs(), (QueueQuery<?>) shape.build(query)));
+              queue.keys(), queue.rules(), queue.time(), (QueueQuery<?>) shape.build(query)));
     }
     return requests;
   }

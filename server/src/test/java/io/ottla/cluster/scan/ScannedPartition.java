@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.LogOffsets;
@@ -109,7 +110,7 @@ final class ScannedPartition {
 
   void schedule(String key, long dueMs) {
     for (QueueTable table : List.of(leader, follower)) {
-      table.advanceTo(nowMs);
+      table.advanceTo(ClockReading.of(nowMs));
       table
           .schedules()
           .schedule(ID.topicId(), ID.partition(), log.size(), List.of(new Delay(0, 1, dueMs)));
@@ -126,8 +127,8 @@ final class ScannedPartition {
   Optional<QueueResult> apply(long queue, QueueCommand command) throws IOException {
     QueueKey key = PARTITION_KEY.withSource(queue);
     QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));
-    leader.advanceTo(nowMs);
-    follower.advanceTo(nowMs);
+    leader.advanceTo(ClockReading.of(nowMs));
+    follower.advanceTo(ClockReading.of(nowMs));
     Optional<QueueResult> result = leader.apply(key, command, startOffset, log.size());
     assertThat(follower.apply(key, decoded, startOffset, log.size())).isEqualTo(result);
     leader.scans().takeChanged().forEach(changed -> signalled.add(changed.sourceId()));
@@ -220,7 +221,7 @@ final class ScannedPartition {
 
   <T> T query(long queue, Function<QueueView, T> query) {
     return leader
-        .query(PARTITION_KEY.withSource(queue), RULES, nowMs, log.size(), query)
+        .query(PARTITION_KEY.withSource(queue), RULES, ClockReading.of(nowMs), log.size(), query)
         .orElseThrow();
   }
 

@@ -215,12 +215,9 @@ final class EmbeddedDeployment implements AutoCloseable {
     server.registerPeerCertificate(() -> expiry);
   }
 
-  /**
-   * Returns the timestamp that a journal entry would get now. It may lag the wall clock by a
-   * millisecond.
-   */
+  /** Returns the wall-clock time that a journal entry would get now. */
   long clusterTimeMs() {
-    return deployment.onlineClusters().getFirst().clock().millis();
+    return deployment.onlineClusters().getFirst().clock().wallMs();
   }
 
   /** Returns the number of in-flight requests, including streams. */

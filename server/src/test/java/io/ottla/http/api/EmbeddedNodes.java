@@ -83,7 +83,8 @@ final class EmbeddedNodes implements AutoCloseable {
                       server,
                       nodes.build,
                       settings.replication()));
-      Services services = EmbeddedDeployment.startServices(deployment, clock, Map.of());
+      Services services =
+          EmbeddedDeployment.startServices(deployment, deployment.clock(), Map.of());
       server.serve(services);
       return new Node(deployment, services, server);
     }

@@ -9,6 +9,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
@@ -584,7 +585,7 @@ class ResponseJsonTest {
 
   @Test
   void serializesProducers() throws Exception {
-    var producer = new Producer(12, "web-1", CREATED_MS, Owner.ANONYMOUS);
+    var producer = new Producer(12, "web-1", ClockReading.of(CREATED_MS), Owner.ANONYMOUS);
 
     assertThat(
             json(

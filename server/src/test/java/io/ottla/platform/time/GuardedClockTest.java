@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -162,6 +163,49 @@ class GuardedClockTest {
     assertThat(clock.ageMs(longAgo)).isEqualTo(10 * MINUTE);
     time.advance(8 * DAY / 100);
     assertThat(clock.ageMs(longAgo)).isEqualTo(8 * DAY + 8 * DAY / 100 + 10 * MINUTE);
+  }
+
+  @Test
+  void timeSkippedAfterASuspensionCountsOnceTheWallClockHasConfirmedIt() {
+    GuardedClock clock = newClock();
+    time.advance(DAY);
+    long timestampMs = clock.millis();
+    time.skewMs = HOUR;
+
+    clock.catchUpTo(timestampMs + HOUR);
+    clock.catchUpTo(timestampMs);
+
+    assertThat(clock.millis()).isEqualTo(timestampMs + HOUR);
+    assertThat(clock.ageMs(timestampMs)).isZero();
+    time.advance(10 * MINUTE);
+    assertThat(clock.ageMs(timestampMs)).isEqualTo(HOUR + 10 * MINUTE);
+  }
+
+  @Test
+  void aPeerWhoseGuardedTimeIsFarAheadAgesNothing() {
+    GuardedClock clock = newClock();
+    long timestampMs = clock.millis();
+
+    clock.catchUpTo(timestampMs + YEAR);
+    time.advance(30 * DAY);
+
+    assertThat(clock.ageMs(timestampMs)).isEqualTo(30 * DAY);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 1})
+  void aNodeStartsAtTheTimeOfItsPeersWhateverItsWallClockSays(int errorYears) {
+    GuardedClock peer = newClock();
+    ClockHistory history = peer.history();
+    time.advance(HOUR);
+    time.skewMs = errorYears * YEAR;
+
+    for (var saved : List.of(Optional.of(history), Optional.<ClockHistory>empty())) {
+      GuardedClock clock =
+          GuardedClock.start(time, saved, List.of(), OptionalLong.of(peer.millis()));
+
+      assertThat(clock.millis()).isEqualTo(peer.millis());
+    }
   }
 
   private record Event(long trueMs, long timestampMs) {}

@@ -139,7 +139,8 @@ final class BareReplica implements AutoCloseable {
     if (index > 0) {
       request.setPreviousLog(division.getRaftLog().getTermIndex(index - 1).toProto());
     }
-    ByteString data = new Envelope(term, -1, 0, term, ByteString.copyFromUtf8("payload")).toBytes();
+    ByteString data =
+        new Envelope(term, -1, 0, 0, term, ByteString.copyFromUtf8("payload")).toBytes();
     request.addEntries(
         LogEntryProto.newBuilder()
             .setTerm(term)

@@ -57,7 +57,7 @@ class JournalFormatsTest {
   }
 
   private void addEnvelope(String title, long stamp) {
-    Envelope envelope = new Envelope(3, 4, 5, stamp, ByteString.copyFromUtf8("payload"));
+    Envelope envelope = new Envelope(3, 4, 5, 6, stamp, ByteString.copyFromUtf8("payload"));
     golden.add(title, envelope.toBytes().toByteArray());
   }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.FakeLink;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
@@ -121,7 +122,7 @@ class ReplaySpaceGuardTest {
         Path.of("broker-3"),
         network,
         disk,
-        InstantSource.system(),
+        GuardedClock.withoutHistory(InstantSource.system()),
         TestReplicationSettings.create(),
         true,
         new CopyContext(_ -> RESERVE_BYTES),

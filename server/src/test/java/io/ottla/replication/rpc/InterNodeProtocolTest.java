@@ -7,6 +7,7 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.reassignment.FileTransferService;
 import io.ottla.platform.json.JsonSamples;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.testkit.Golden;
@@ -74,7 +75,7 @@ class InterNodeProtocolTest {
     for (Class<?> type : QueueQuery.class.getPermittedSubclasses()) {
       addCall(
           new LeaderQuery.QueuePartitionsQuery<>(
-              List.of(), rules, 1, (QueueQuery<?>) JsonSamples.sample(type)));
+              List.of(), rules, new ClockReading(1, 2), (QueueQuery<?>) JsonSamples.sample(type)));
     }
     for (Class<?> type : Class.forName(LEADER_RPC).getDeclaredClasses()) {
       JsonSamples.collectReachable(JsonSamples.TYPES.constructType(type), reachableTypes);

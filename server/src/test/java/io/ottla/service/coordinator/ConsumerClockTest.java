@@ -117,7 +117,12 @@ class ConsumerClockTest {
         time.suspendedMs.set(jumpMs);
         await()
             .during(OBSERVATION_PERIOD)
-            .until(() -> value(groups.describe(Optional.empty(), "g")).equals(initialDescription));
+            .untilAsserted(
+                () ->
+                    assertThat(value(groups.describe(Optional.empty(), "g")))
+                        .usingRecursiveComparison()
+                        .ignoringFields("members.lastSeenMs")
+                        .isEqualTo(initialDescription));
       }
 
       time.elapsedMs.addAndGet(SESSION_TIMEOUT.toMillis());

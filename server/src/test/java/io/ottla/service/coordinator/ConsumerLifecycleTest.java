@@ -260,7 +260,7 @@ class ConsumerLifecycleTest {
 
     // The creation time is on the cluster's clock, which keeps running while the fixture's does
     // not.
-    fixture.nowMs.accumulateAndGet(registered.consumer().createdAtMs(), Math::max);
+    fixture.nowMs.accumulateAndGet(registered.consumer().guardedCreatedAtMs(), Math::max);
     fixture.nowMs.addAndGet(OrphanConsumerCleaner.MIN_AGE.toMillis() + 1);
     fixture.coordinators.deleteOrphanConsumers();
 

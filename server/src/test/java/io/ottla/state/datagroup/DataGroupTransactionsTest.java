@@ -3,6 +3,7 @@ package io.ottla.state.datagroup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
@@ -314,7 +315,7 @@ class DataGroupTransactionsTest {
     var rules = new QueueCommand.QueueRules(1000, RetryPolicy.DEFAULT, false, 0);
     expected.forEach(
         (key, count) ->
-            assertThat(leader.queryQueue(key, rules, nowMs, QueueView::counts))
+            assertThat(leader.queryQueue(key, rules, ClockReading.of(nowMs), QueueView::counts))
                 .contains(
                     new QueueCounts(
                         0, 0, 0, 0, 0, 0, 0, count, count, 0, 0, 0, Optional.empty(), 0)));

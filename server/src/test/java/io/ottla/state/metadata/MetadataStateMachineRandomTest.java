@@ -2,6 +2,7 @@ package io.ottla.state.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
@@ -191,7 +192,7 @@ class MetadataStateMachineRandomTest {
           long id = identity.number() * 4294967296L + ++producerCounter;
           nameOfProducer.put(id, register.name());
           yield new MetadataResult.ProducerRegistered(
-              new Producer(id, register.name(), nowMs, Owner.ANONYMOUS));
+              new Producer(id, register.name(), ClockReading.of(nowMs), Owner.ANONYMOUS));
         }
         case MetadataCommand.AllocateProducerIds allocate -> {
           long firstId = identity.number() * 4294967296L + producerCounter + 1;
@@ -217,7 +218,7 @@ class MetadataStateMachineRandomTest {
       long id = identity.number() * 4294967296L + ++consumerCounter;
       groupOfConsumer.put(id, register.group().orElse("consumer-" + id));
       return new MetadataResult.ConsumerRegistered(
-          new Consumer(id, groupOfConsumer.get(id), nowMs, Owner.ANONYMOUS));
+          new Consumer(id, groupOfConsumer.get(id), ClockReading.of(nowMs), Owner.ANONYMOUS));
     }
 
     private MetadataResult abandonRestore(MetadataCommand.AbandonRestore abandon) {

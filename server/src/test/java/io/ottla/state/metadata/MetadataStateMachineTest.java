@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.Entry;
 import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
@@ -72,16 +73,17 @@ class MetadataStateMachineTest {
     initialize(0, 1);
 
     assertThat(registerConsumer(Optional.empty()))
-        .isEqualTo(new Consumer(1, "consumer-1", 1002, Owner.ANONYMOUS));
+        .isEqualTo(new Consumer(1, "consumer-1", ClockReading.of(1002), Owner.ANONYMOUS));
     assertThat(registerConsumer(Optional.of("g")))
-        .isEqualTo(new Consumer(2, "g", 1003, Owner.ANONYMOUS));
+        .isEqualTo(new Consumer(2, "g", ClockReading.of(1003), Owner.ANONYMOUS));
     apply(new MetadataCommand.UnregisterConsumer(2));
     assertThat(registerConsumer(Optional.empty()).id()).isEqualTo(3);
     assertThat(metadata.view().consumer(2)).isEmpty();
     assertThat(metadata.view().consumers()).extracting(Consumer::id).containsExactly(1L, 3L);
     assertThat(apply(new MetadataCommand.RegisterProducer("web-1", Owner.ANONYMOUS)))
         .isEqualTo(
-            new MetadataResult.ProducerRegistered(new Producer(1, "web-1", 1006, Owner.ANONYMOUS)));
+            new MetadataResult.ProducerRegistered(
+                new Producer(1, "web-1", ClockReading.of(1006), Owner.ANONYMOUS)));
   }
 
   @Test
@@ -114,7 +116,12 @@ class MetadataStateMachineTest {
     initialize(5, 1);
 
     assertThat(registerConsumer(Optional.empty()))
-        .isEqualTo(new Consumer(5 * (1L << 32) + 1, "consumer-21474836481", 1002, Owner.ANONYMOUS));
+        .isEqualTo(
+            new Consumer(
+                5 * (1L << 32) + 1,
+                "consumer-21474836481",
+                ClockReading.of(1002),
+                Owner.ANONYMOUS));
   }
 
   @Test

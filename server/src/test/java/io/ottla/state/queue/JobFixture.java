@@ -3,6 +3,7 @@ package io.ottla.state.queue;
 import static io.ottla.state.queue.QueueState.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -34,6 +35,9 @@ final class JobFixture {
 
   QueueRules rules = new QueueRules(1000, new RetryPolicy(1000, 0, 0), false, 0);
   long nowMs = 6_000_000;
+
+  /** The sum of the steps of the wall clock, which is {@link #nowMs}. */
+  private long skewMs;
 
   private final StateLimits limits;
   private final List<Long> publishedDueTimes = new ArrayList<>();
@@ -68,7 +72,17 @@ final class JobFixture {
 
   void advance(long ms) {
     nowMs += ms;
-    List.of(table, replica).forEach(queues -> queues.advanceTo(nowMs));
+    List.of(table, replica).forEach(queues -> queues.advanceTo(now()));
+  }
+
+  /** Steps the wall clock. The replicas learn of it at the next {@link #advance}. */
+  void stepClock(long ms) {
+    nowMs += ms;
+    skewMs += ms;
+  }
+
+  private ClockReading now() {
+    return new ClockReading(nowMs - skewMs, nowMs);
   }
 
   void trim(long startOffset) {
@@ -145,7 +159,7 @@ final class JobFixture {
   }
 
   <T> T query(Function<QueueView, T> query) {
-    return table.query(key, rules, nowMs, endOffset(), query).orElseThrow();
+    return table.query(key, rules, now(), endOffset(), query).orElseThrow();
   }
 
   /**

@@ -4,6 +4,7 @@ import static io.ottla.state.queue.QueueState.NEVER;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.queue.QueueActivity.Throughput;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -229,7 +230,7 @@ class JobUpdateTest {
 
   private List<Optional<Throughput>> throughput(QueueTable table) {
     return table
-        .query(queue.key, queue.rules, 0, 0, view -> view.throughput(queue.nowMs))
+        .query(queue.key, queue.rules, ClockReading.of(0), 0, view -> view.throughput(queue.nowMs))
         .orElseThrow();
   }
 

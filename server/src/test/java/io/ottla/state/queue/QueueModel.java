@@ -1,5 +1,6 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -102,7 +103,7 @@ public final class QueueModel implements Runnable {
 
   @Override
   public void run() {
-    forEachReplica(queues -> queues.advanceTo(nowMs));
+    forEachReplica(queues -> queues.advanceTo(ClockReading.of(nowMs)));
     forEachReplica(queues -> queues.apply(KEY, new QueueCommand.Open(0, false, 1), 0, 0));
     forEachReplica(queues -> queues.apply(NEIGHBOR, new QueueCommand.Open(0, false, 1), 0, 0));
     for (int step = 0; step < STEPS; step++) {
@@ -158,7 +159,7 @@ public final class QueueModel implements Runnable {
 
   private void advanceClock(long ms) {
     nowMs += ms;
-    forEachReplica(queues -> queues.advanceTo(nowMs));
+    forEachReplica(queues -> queues.advanceTo(ClockReading.of(nowMs)));
   }
 
   private void trim() {
@@ -456,7 +457,7 @@ public final class QueueModel implements Runnable {
   }
 
   private <T> T inspect(Function<QueueView, T> query) {
-    return table.query(KEY, rules, nowMs, events.size(), query).orElseThrow();
+    return table.query(KEY, rules, ClockReading.of(nowMs), events.size(), query).orElseThrow();
   }
 
   private void forEachReplica(Consumer<QueueTable> update) {

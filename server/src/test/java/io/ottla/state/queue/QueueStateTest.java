@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -435,7 +436,7 @@ class QueueStateTest {
 
   private void advance(long ms) {
     nowMs += ms;
-    table.advanceTo(nowMs);
+    table.advanceTo(ClockReading.of(nowMs));
   }
 
   private void schedule(long delayMs) {
@@ -485,7 +486,7 @@ class QueueStateTest {
     }
 
     <T> T inspect(Function<QueueView, T> query) {
-      return table.query(key, rules, nowMs, endOffset, query).orElseThrow();
+      return table.query(key, rules, ClockReading.of(nowMs), endOffset, query).orElseThrow();
     }
   }
 }

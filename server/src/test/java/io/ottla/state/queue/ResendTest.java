@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -65,7 +66,7 @@ class ResendTest {
   }
 
   private void open(long offset) {
-    table.advanceTo(1);
+    table.advanceTo(ClockReading.of(1));
     table.apply(KEY, new QueueCommand.Open(offset, false, 1), 0, END_OFFSET);
   }
 
@@ -74,6 +75,6 @@ class ResendTest {
   }
 
   private QueueCounts counts() {
-    return table.query(KEY, RULES, 1, END_OFFSET, QueueView::counts).orElseThrow();
+    return table.query(KEY, RULES, ClockReading.of(1), END_OFFSET, QueueView::counts).orElseThrow();
   }
 }

@@ -52,7 +52,7 @@ public record FailuresJson(
   record BlockingJson(
       String topic, int partition, long offset, int deliveries, Optional<Instant> dueAt) {
     static BlockingJson of(QueuePartition partition, DeliveryRange event) {
-      long nowMs = partition.cluster().clock().millis();
+      long nowMs = partition.cluster().clock().wallMs();
       long dueMs = partition.rules().dueMs(event);
       boolean isInFlight = event.lease() != 0 && event.dueMs() > nowMs;
       boolean isWaiting = !isInFlight && dueMs > nowMs;

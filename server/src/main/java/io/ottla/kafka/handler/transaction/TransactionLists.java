@@ -115,7 +115,8 @@ final class TransactionLists {
         state
             .setTransactionState(stateName(id))
             .setTransactionTimeoutMs(id.timeoutMs())
-            .setTransactionStartTimeMs(id.hasOpenTransaction() ? id.phaseStartMs() : -1)
+            .setTransactionStartTimeMs(
+                id.hasOpenTransaction() ? cluster.clock().now().toWallMs(id.phaseStartMs()) : -1)
             .setProducerId(id.producer().producerId())
             .setProducerEpoch(id.producer().epoch());
         List<BlockedPartition> blocked = partitions.getOrDefault(name, List.of());

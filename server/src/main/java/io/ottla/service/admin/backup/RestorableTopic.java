@@ -27,15 +27,12 @@ public record RestorableTopic(String cluster, String name, Instant deletedAt) {
 
   private static Stream<RestorableTopic> deletedAfter(Instant time, Cluster cluster) {
     ClusterView view = cluster.view();
-    long skewMs = cluster.clock().wallClockSkew().toMillis();
     return view.deletedTopics().stream()
         .filter(deleted -> view.topic(deleted.name()).isEmpty())
         .map(
             deleted ->
                 new RestorableTopic(
-                    cluster.name(),
-                    deleted.name(),
-                    Instant.ofEpochMilli(deleted.deletedAtMs() + skewMs)))
+                    cluster.name(), deleted.name(), Instant.ofEpochMilli(deleted.deletedAtMs())))
         .filter(topic -> topic.deletedAt().isAfter(time));
   }
 }

@@ -111,7 +111,7 @@ final class RestoreJob {
     boolean includesAllTopics = request.topics().isEmpty() && request.newName().isEmpty();
     var schemas = new SchemaRestorer(cluster, backup.view().schemas(), plan, includesAllTopics);
     schemas.check();
-    Map<Long, Long> lostJobs = backup.giveUpLostJobs(cluster.clock().millis());
+    Map<Long, Long> lostJobs = backup.giveUpLostJobs(cluster.clock().wallMs());
     cluster.setRestoreRunning(true);
     try {
       var _ =
