@@ -72,5 +72,6 @@ for_each_step() {
   "$step" torture-kill "${torture[@]}" kill --kills $((scale * 4)) --events $((scale * 17000)) --minutes $((scale * 3 + 10))
   "$step" torture-damage "${torture[@]}" damage --damages $((scale * 34)) --minutes $((scale * 3 + 10))
   "$step" torture-requests "${torture[@]}" requests --requests $((scale * 1700 + 1300))
-  for fault in clock full heap pause idle; do "$step" "torture-$fault" "${torture[@]}" "$fault"; done
+  for fault in clock due full heap pause idle; do "$step" "torture-$fault" "${torture[@]}" "$fault"; done
+  "$step" torture-due-single "${torture[@]}" due --nodes 1
 }

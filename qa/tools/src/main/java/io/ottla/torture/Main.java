@@ -126,6 +126,7 @@ public final class Main implements Callable<Integer> {
       description =
           "For --faults nodes: number of nodes, up to 9. With more than three, brokers are"
               + " reassigned continuously. Default: 3. For --faults combined: 1 or 3. Default: 1."
+              + " For --faults due: 1 or 3. Default: 3."
               + " For --faults restart and restore: 1 or 3. Default: 3.")
   private @Nullable Integer nodeCount;
 
@@ -160,6 +161,7 @@ public final class Main implements Callable<Integer> {
     kill,
     damage,
     clock,
+    due,
     full,
     heap,
     pause,
@@ -191,10 +193,10 @@ public final class Main implements Callable<Integer> {
           command.commandLine(),
           "--brokers must be 1 to 9, and 3 for --faults damage, combined, restart and restore");
     }
-    if (isCombined && nodeCount() != 1 && nodeCount() != 3) {
+    if ((isCombined || fault == Fault.due) && nodeCount() != 1 && nodeCount() != 3) {
       throw new ParameterException(
           command.commandLine(),
-          "--nodes must be 1 or 3 for --faults combined, restart and restore");
+          "--nodes must be 1 or 3 for --faults combined, due, restart and restore");
     }
     if (olderBuild().filter(build -> fault != Fault.restart || !build.exists()).isPresent()) {
       throw new ParameterException(
@@ -240,6 +242,7 @@ public final class Main implements Callable<Integer> {
       case damage ->
           new FileDamageScenario(run, damageCount, Duration.ofMinutes(minutes)).execute();
       case clock -> new ClockJumpScenario(run, CLOCK_JUMPS).execute();
+      case due -> new DueTimeScenario(run, nodeCount()).execute();
       case full ->
           supported = new DiskFullScenario(run, DISK_FILLS, DISK_RECOVERY_TIMEOUT).execute();
       case restart ->

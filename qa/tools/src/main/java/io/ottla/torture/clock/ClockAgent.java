@@ -22,12 +22,16 @@ public final class ClockAgent {
   /** File that contains the clock shift in milliseconds. */
   static final String SHIFT_FILE = "clock-shift";
 
+  /** File that contains the total time of suspensions in milliseconds. */
+  static final String SUSPENDED_FILE = "clock-suspended";
+
   private ClockAgent() {}
 
   /** Installs the agent. Called by the JVM before the server's main method. */
   public static void premain(String directory, Instrumentation instrumentation)
       throws IOException, ClassNotFoundException, UnmodifiableClassException {
     ShiftedClock.setShiftFile(Path.of(directory, SHIFT_FILE));
+    SuspendedClock.setFile(Path.of(directory, SUSPENDED_FILE));
     List<ClassDefinition> definitions = new ArrayList<>();
     try (DirectoryStream<Path> files =
         Files.newDirectoryStream(Path.of(directory, CLASSES_DIRECTORY))) {

@@ -19,8 +19,9 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 
 /**
- * Rewrites the server classes that read the wall clock to call {@link ShiftedClock} instead. Runs
- * once in the torture process, so that it does not slow down server startup. Stateless.
+ * Rewrites the server classes that read the wall clock to call {@link ShiftedClock} instead, and
+ * the time source of the guarded clock to call {@link SuspendedClock}. Runs once in the torture
+ * process, so that it does not slow down server startup. Stateless.
  */
 final class ClockCallRewriter {
   private static final ClassDesc SHIFTED_CLOCK = ClassDesc.of(ShiftedClock.class.getName());
@@ -29,6 +30,10 @@ final class ClockCallRewriter {
           "java/time/Clock.systemUTC()Ljava/time/Clock;",
           "java/time/Instant.now()Ljava/time/Instant;",
           "java/lang/System.currentTimeMillis()J");
+
+  private static final ClassDesc SUSPENDED_CLOCK = ClassDesc.of(SuspendedClock.class.getName());
+  private static final String TIME_SOURCE =
+      "io/ottla/platform/time/GuardedClock$TimeSource$SystemTimeSource";
 
   private ClockCallRewriter() {}
 
@@ -49,13 +54,31 @@ final class ClockCallRewriter {
   }
 
   private static void rewriteIfReadsClock(ClassModel type, Path directory) throws IOException {
-    if (type.methods().stream().anyMatch(ClockCallRewriter::readsClock)) {
+    if (type.thisClass().asInternalName().equals(TIME_SOURCE)) {
+      write(
+          type,
+          ClassTransform.transformingMethodBodies(ClockCallRewriter::redirectNanoTime),
+          directory);
+    } else if (type.methods().stream().anyMatch(ClockCallRewriter::readsClock)) {
       ClassTransform transform =
           ClassTransform.transformingMethodBodies(
               ClockCallRewriter::readsClock, ClockCallRewriter::redirectClockCall);
-      Files.write(
-          directory.resolve(type.thisClass().asInternalName().replace('/', '.')),
-          ClassFile.of().transformClass(type, transform));
+      write(type, transform, directory);
+    }
+  }
+
+  private static void write(ClassModel type, ClassTransform transform, Path directory)
+      throws IOException {
+    Files.write(
+        directory.resolve(type.thisClass().asInternalName().replace('/', '.')),
+        ClassFile.of().transformClass(type, transform));
+  }
+
+  private static void redirectNanoTime(CodeBuilder code, CodeElement element) {
+    if (element instanceof InvokeInstruction call && call.name().equalsString("nanoTime")) {
+      code.invokestatic(SUSPENDED_CLOCK, "nanoTime", call.typeSymbol());
+    } else {
+      code.with(element);
     }
   }
 

@@ -18,6 +18,7 @@ public final class ClockShifter {
   private final Path directory;
   private final Path agentJar;
   private final Path shiftFile;
+  private Duration suspended = Duration.ZERO;
 
   private ClockShifter(Path directory) {
     this.directory = directory;
@@ -31,9 +32,10 @@ public final class ClockShifter {
    */
   public static ClockShifter create(PackagedServer server, Path directory) throws IOException {
     ClockShifter shifter = new ClockShifter(directory);
-    AgentJar.write(shifter.agentJar, ClockAgent.class, ShiftedClock.class);
+    AgentJar.write(shifter.agentJar, ClockAgent.class, ShiftedClock.class, SuspendedClock.class);
     ClockCallRewriter.rewrite(server, directory.resolve(ClockAgent.CLASSES_DIRECTORY));
     shifter.setShift(Duration.ZERO);
+    shifter.addSuspension(Duration.ZERO);
     return shifter;
   }
 
@@ -55,6 +57,13 @@ public final class ClockShifter {
     Files.writeString(tempFile, Long.toString(shift.toMillis()));
     Files.move(
         tempFile, shiftFile, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  }
+
+  /** Removes time from the monotonic clock of a server that has been stopped for that long. */
+  public void addSuspension(Duration duration) throws IOException {
+    suspended = suspended.plus(duration);
+    Files.writeString(
+        directory.resolve(ClockAgent.SUSPENDED_FILE), Long.toString(suspended.toMillis()));
   }
 
   /** Returns the clock shifts logged in a server's output. */

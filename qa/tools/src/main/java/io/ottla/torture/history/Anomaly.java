@@ -48,6 +48,7 @@ public enum Anomaly {
   INCONSISTENT_UID,
   /** A queue delivered an event before its due time. */
   EARLY_DELIVERY,
+  LATE_DELIVERY,
   /** An ordered queue delivered an event after it had moved on to a higher offset. */
   OUT_OF_ORDER,
   /** A delivery count is repeated or too high, or an event was dead-lettered too soon. */

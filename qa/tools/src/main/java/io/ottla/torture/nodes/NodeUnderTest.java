@@ -110,6 +110,17 @@ public final class NodeUnderTest {
     Objects.requireNonNull(clockShifter, "clock shifts are not enabled").setShift(shift);
   }
 
+  /**
+   * Stops the process for a time that its guarded clock does not count, like a suspended machine.
+   * Needs {@link #enableClockShifts}.
+   */
+  public void suspend(Duration duration) throws IOException, InterruptedException {
+    signal("STOP");
+    Thread.sleep(duration);
+    Objects.requireNonNull(clockShifter, "clock shifts are not enabled").addSuspension(duration);
+    signal("CONT");
+  }
+
   /** Selects the build for the following launches. */
   public void setBuild(PackagedServer build) {
     packaged = build;
