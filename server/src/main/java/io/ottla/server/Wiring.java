@@ -265,7 +265,7 @@ final class Wiring {
         Services.of(
             deployment,
             deployment.clock(),
-            new WebhookClient(endpointPolicy(configuration)),
+            new WebhookClient(endpointPolicy(configuration), deployment.clock()),
             SecuritySetup.namedFilters(configuration));
     services
         .nodes()

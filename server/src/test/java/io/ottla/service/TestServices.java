@@ -16,7 +16,8 @@ public final class TestServices {
    * loopback.
    */
   public static Services start(Deployment deployment) {
-    var webhookClient = new WebhookClient(new EndpointPolicy(false, List.of(), List.of()));
+    var webhookClient =
+        new WebhookClient(new EndpointPolicy(false, List.of(), List.of()), InstantSource.system());
     return Services.of(deployment, InstantSource.system(), webhookClient, Map.of());
   }
 }

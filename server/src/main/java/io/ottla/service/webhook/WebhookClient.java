@@ -14,6 +14,7 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.util.List;
@@ -44,8 +45,14 @@ public final class WebhookClient {
    */
   private static final int SMALL_BODY_BYTES = 4096;
 
+  private static final Duration OPTIONAL_BODY_TIMEOUT = Duration.ofMillis(250);
+
   final EndpointPolicy policy;
   final IdleConnections idleConnections = new IdleConnections(System::nanoTime);
+
+  /** The wall clock, for signatures, attempts and {@code Retry-After}. */
+  final InstantSource clock;
+
   private final Duration timeout;
 
   /** How long to wait for a body that is not needed to explain a failure, or has no known end. */
@@ -69,17 +76,23 @@ public final class WebhookClient {
    */
   record Exchange(DeliveryAttempt attempt, Duration duration, String response) {}
 
-  public WebhookClient(EndpointPolicy policy) {
-    this(policy, Duration.ofSeconds(20));
+  public WebhookClient(EndpointPolicy policy, InstantSource clock) {
+    this(policy, clock, Duration.ofSeconds(20), OPTIONAL_BODY_TIMEOUT);
   }
 
-  /** Creates a client whose requests take at most {@code timeout} each. */
+  /** Creates a client with the system clock, whose requests take at most {@code timeout} each. */
   public WebhookClient(EndpointPolicy policy, Duration timeout) {
-    this(policy, timeout, Duration.ofMillis(250));
+    this(policy, timeout, OPTIONAL_BODY_TIMEOUT);
   }
 
   WebhookClient(EndpointPolicy policy, Duration timeout, Duration optionalBodyTimeout) {
+    this(policy, InstantSource.system(), timeout, optionalBodyTimeout);
+  }
+
+  private WebhookClient(
+      EndpointPolicy policy, InstantSource clock, Duration timeout, Duration optionalBodyTimeout) {
     this.policy = policy;
+    this.clock = clock;
     this.timeout = timeout;
     this.optionalBodyTimeout = optionalBodyTimeout;
   }
@@ -90,7 +103,7 @@ public final class WebhookClient {
    * @throws TooManyLookupsException if no attempt was made
    */
   Exchange post(Webhook webhook, WebhookMessage message) {
-    var call = new Call(message.toRequest(webhook, Instant.now()));
+    var call = new Call(message.toRequest(webhook, clock.instant()));
     try {
       List<InetAddress> addresses = policy.resolveAndValidate(webhook.url(), webhook.restricted());
       var route =
@@ -102,13 +115,13 @@ public final class WebhookClient {
           call.isAborted.isDone()
               ? "no response within " + timeout.toSeconds() + " s"
               : ServiceError.abbreviate(String.valueOf(e.getMessage()));
-      return call.result(new DeliveryAttempt(Instant.now(), 0, detail, 0), "");
+      return call.result(new DeliveryAttempt(clock.instant(), 0, detail, 0), "");
     } finally {
       call.isAborted.complete(true);
     }
   }
 
-  private static long retryAfterMs(ClassicHttpResponse response) {
+  private long retryAfterMs(ClassicHttpResponse response) {
     Header header = response.getFirstHeader(HttpHeaders.RETRY_AFTER);
     if (header == null) {
       return 0;
@@ -121,7 +134,7 @@ public final class WebhookClient {
               ? Double.parseDouble(value) * 1000
               : DateTimeFormatter.RFC_1123_DATE_TIME.parse(value, Instant::from).getEpochSecond()
                       * 1000.0
-                  - (double) Instant.now().toEpochMilli();
+                  - (double) clock.millis();
       return Math.clamp((long) delayMs, 0, Duration.ofDays(1).toMillis());
     } catch (DateTimeParseException e) {
       return 0;
@@ -197,7 +210,7 @@ public final class WebhookClient {
         ClassicHttpResponse response) {
       int status = response.getCode();
       var attempt =
-          new DeliveryAttempt(Instant.now(), status, "status " + status, retryAfterMs(response));
+          new DeliveryAttempt(clock.instant(), status, "status " + status, retryAfterMs(response));
       boolean isAccepted = DeliveryOutcome.of(attempt) == DeliveryOutcome.ACCEPTED;
       if (isAccepted) {
         // The endpoint may still be reading. The timeout ends this wait by closing the socket.

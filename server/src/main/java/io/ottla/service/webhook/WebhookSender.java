@@ -23,7 +23,6 @@ import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
@@ -319,7 +318,8 @@ final class WebhookSender {
   /** Returns whether no node has reached the endpoint for {@link #PAUSE_AFTER_DOWNTIME}. */
   private boolean isDownForAllNodes(CircuitBreaker local) {
     return local.downtime().compareTo(PAUSE_AFTER_DOWNTIME) > 0
-        && !webhooks.hasRespondedSince(id, Instant.now().minus(PAUSE_AFTER_DOWNTIME));
+        && !webhooks.hasRespondedSince(
+            id, webhooks.client.clock.instant().minus(PAUSE_AFTER_DOWNTIME));
   }
 
   /** Pauses the webhook, and returns whether that succeeded. */

@@ -67,7 +67,7 @@ class WebhookLookupsTest {
             Optional.empty(),
             AllowedOrigins.of("127.0.0.1"),
             new AuditLog());
-    var client = new WebhookClient(nameServer.policy(MAX_LOOKUPS));
+    var client = new WebhookClient(nameServer.policy(MAX_LOOKUPS), InstantSource.system());
     server =
         new EmbeddedDeployment(
             deployment.deployment(),

@@ -36,7 +36,8 @@ final class KafkaClusterFixture implements AutoCloseable {
         Services.of(
             deployment,
             InstantSource.system(),
-            new WebhookClient(new EndpointPolicy(true, List.of(), List.of())),
+            new WebhookClient(
+                new EndpointPolicy(true, List.of(), List.of()), InstantSource.system()),
             Map.of("mine", Filter.compileForGrant("key == auth.sub").toOptional().orElseThrow()));
     unwrap(
         services

@@ -18,6 +18,7 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -93,7 +94,8 @@ class WebhookClientTest {
 
       addresses.addFirst(LOOPBACK);
 
-      assertThat(post(new WebhookClient(policy), url, 1).detail()).contains("public address");
+      assertThat(post(new WebhookClient(policy, InstantSource.system()), url, 1).detail())
+          .contains("public address");
       internalServer.setSoTimeout(1);
       assertThatThrownBy(internalServer::accept).isInstanceOf(SocketTimeoutException.class);
     }
@@ -137,7 +139,7 @@ class WebhookClientTest {
 
       DeliveryAttempt attempt =
           post(
-              new WebhookClient(LOOPBACK_POLICY),
+              new WebhookClient(LOOPBACK_POLICY, InstantSource.system()),
               "http://shop.example:" + server.getLocalPort(),
               1);
 
@@ -181,7 +183,12 @@ class WebhookClientTest {
       assertThat(postTrusting(authority, "https://localhost" + port).status()).isEqualTo(200);
       assertThat(postTrusting(authority, "https://bank.example" + port).detail())
           .contains("matching bank.example");
-      assertThat(post(new WebhookClient(LOOPBACK_POLICY), "https://localhost" + port, 1).detail())
+      assertThat(
+              post(
+                      new WebhookClient(LOOPBACK_POLICY, InstantSource.system()),
+                      "https://localhost" + port,
+                      1)
+                  .detail())
           .contains("certification path");
     }
   }
@@ -190,7 +197,7 @@ class WebhookClientTest {
   void acceptsUnderscoreInHostName() throws IOException {
     try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
       serveResponse(server, "HTTP/1.1 200 OK\r\n\r\n");
-      var client = new WebhookClient(LOOPBACK_POLICY);
+      var client = new WebhookClient(LOOPBACK_POLICY, InstantSource.system());
       String authority = "shop_web_1:" + server.getLocalPort();
 
       assertThat(post(client, "http://" + authority, 1).detail()).isEqualTo("status 200");
@@ -205,7 +212,9 @@ class WebhookClientTest {
     try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
       String url = "http://shop.example:" + server.getLocalPort();
       var attempt =
-          new FutureTask<>(() -> post(new WebhookClient(LOOPBACK_POLICY), url, bodyBytes));
+          new FutureTask<>(
+              () ->
+                  post(new WebhookClient(LOOPBACK_POLICY, InstantSource.system()), url, bodyBytes));
       Thread.startVirtualThread(attempt);
 
       try (Socket socket = server.accept()) {
@@ -256,7 +265,11 @@ class WebhookClientTest {
             true, List.of("billing"), List.of("dev:80"), _ -> new InetAddress[] {LOOPBACK});
     var webhook = new Webhook(url, SECRETS, 0, Map.of(), List.of(), Optional.empty(), true);
 
-    assertThat(new WebhookClient(policy).post(webhook, WebhookMessage.test()).attempt().detail())
+    assertThat(
+            new WebhookClient(policy, InstantSource.system())
+                .post(webhook, WebhookMessage.test())
+                .attempt()
+                .detail())
         .startsWith("an endpoint must use https");
     assertThat(policy.resolveAndValidate(url, false)).hasSize(1);
     assertThat(policy.resolveAndValidate("http://dev", true)).hasSize(1);
@@ -314,6 +327,8 @@ class WebhookClientTest {
 
   private static DeliveryAttempt postTrusting(String authority, String url) {
     var webhook = new Webhook(url, SECRETS, 0, Map.of(), List.of(), Optional.of(authority), false);
-    return new WebhookClient(LOOPBACK_POLICY).post(webhook, WebhookMessage.test()).attempt();
+    return new WebhookClient(LOOPBACK_POLICY, InstantSource.system())
+        .post(webhook, WebhookMessage.test())
+        .attempt();
   }
 }

@@ -14,6 +14,7 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,7 +62,7 @@ public final class WebhookFuzzTargets {
   }
 
   private static boolean receive(byte[] response) throws IOException {
-    var client = new WebhookClient(POLICY);
+    var client = new WebhookClient(POLICY, InstantSource.system());
     var route =
         new EndpointConnection.Route(EndpointAddress.parse(WEBHOOK.url()), Optional.empty(), false);
     try (var socket = new InMemorySocket(response)) {

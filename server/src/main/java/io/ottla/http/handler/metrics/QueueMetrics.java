@@ -142,7 +142,8 @@ final class QueueMetrics {
   }
 
   private void addAge(String label, Optional<Instant> oldest) {
-    long ageSeconds = oldest.map(time -> time.until(Instant.now()).toSeconds()).orElse(0L);
+    Instant now = cluster.clock().wallClock().instant();
+    long ageSeconds = oldest.map(time -> time.until(now).toSeconds()).orElse(0L);
     scrape.add(Metric.QUEUE_OLDEST, Math.max(0, ageSeconds), cluster.name(), label);
   }
 }
