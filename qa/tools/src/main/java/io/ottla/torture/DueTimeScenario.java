@@ -148,9 +148,16 @@ public final class DueTimeScenario {
   private void restore() throws IOException, InterruptedException {
     Api api = apis.getFirst();
     retry(() -> api.post("/cluster/main/backup", Api.object()).expect(200));
-    api.delete("/cluster/main?force=true").expect(204);
+    for (NodeUnderTest node : nodes) {
+      node.kill();
+      node.wipe();
+    }
+    for (NodeUnderTest node : nodes) {
+      node.launch();
+    }
+    awaitReady();
     try (Api patient = new Api(api.url(), TIMEOUT)) {
-      retry(() -> patient.post("/restore", Api.object()).expect(201));
+      retry(() -> patient.post("/restore?take_over=true", Api.object()).expect(201));
     }
   }
 
