@@ -66,7 +66,8 @@ public final class QueueView {
 
   /** Returns a view whose counts include the events from the last stable offset to this one. */
   public QueueView withLogEndOffset(long offset) {
-    var view = new QueueView(state, index, rules, nowMs, stableOffset, maxLeasedRanges);
+    var view =
+        new QueueView(state, index, rules, nowMs, hasClockStepped, stableOffset, maxLeasedRanges);
     view.logEndOffset = offset;
     return view;
   }
