@@ -19,7 +19,7 @@ RUN export JAVA_TOOL_OPTIONS='-XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCach
   && ottla serve --version && ottla --version \
   && test -s /var/cache/ottla/server-*.aot && test -s /var/cache/ottla/cli-*.aot
 # An empty token file lets a secured server start. It rejects all clients until the first token is created.
-RUN umask 077 && echo '{"version":2,"tokens":[]}' >tokens.json
+RUN umask 077 && echo '{"version":3,"revisions":[],"tokens":[]}' >tokens.json
 
 VOLUME /var/lib/ottla
 ENV OTTLA_HOST=0.0.0.0 OTTLA_DATA_DIR=/var/lib/ottla/data OTTLA_CREATE_CLUSTER=true

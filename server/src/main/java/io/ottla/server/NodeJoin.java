@@ -59,11 +59,7 @@ final class NodeJoin {
                   peerTls,
                   clientUrl(configuration, peerAddress.get(), http.port()),
                   directories,
-                  () ->
-                      tokens.isEmpty()
-                          ? ""
-                          : TokenSynchronizer.bootstrapTokens(
-                              tokens.get().file(), new SystemDisk()),
+                  () -> tokens.isEmpty() ? "" : tokens.get().file().read().text(),
                   new SystemDisk(),
                   diskReserve(configuration),
                   Clock.systemUTC(),

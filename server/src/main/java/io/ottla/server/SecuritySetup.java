@@ -17,6 +17,7 @@ import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
+import io.ottla.security.token.TokenSet;
 import io.ottla.security.token.Tokens;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
@@ -41,6 +42,7 @@ final class SecuritySetup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SecuritySetup.class);
 
   private final List<AutoCloseable> resources = new ArrayList<>();
+  private final AuditLog auditLog = new AuditLog();
   private HttpServer.Security security;
   private Optional<TokenRegistry> tokenRegistry = Optional.empty();
 
@@ -49,7 +51,7 @@ final class SecuritySetup implements AutoCloseable {
   }
 
   /**
-   * Loads the configured token and certificate files.
+   * Loads the configured token and certificate files, without writing anything.
    *
    * @throws IOException if a file is missing or invalid; the message gives the file and the reason
    */
@@ -71,13 +73,13 @@ final class SecuritySetup implements AutoCloseable {
     Optional<Path> tokenFile = configuration.find(Settings.TOKEN_FILE);
     if (tokenFile.isPresent()) {
       TokenFile file = new TokenFile(new SystemDisk(), tokenFile.get());
-      if (!file.exists()) {
+      if (file.read().equals(TokenSet.EMPTY)) {
         throw new IOException(
             ("token file %s does not exist; create it with: ./ottla token create me --role admin"
                     + " --token-file %s")
                 .formatted(file.path(), file.path()));
       }
-      TokenRegistry registry = TokenRegistry.start(file, clock);
+      TokenRegistry registry = TokenRegistry.open(file, clock, auditLog);
       resources.add(registry);
       tokenRegistry = Optional.of(registry);
       authenticators.add(registry);
@@ -109,7 +111,7 @@ final class SecuritySetup implements AutoCloseable {
                 tls.isPresent(),
                 Set.copyOf(configuration.find(Settings.ALLOWED_HOSTS).orElse(List.of())),
                 Set.copyOf(configuration.find(Settings.ALLOWED_ORIGINS).orElse(List.of()))),
-            new AuditLog());
+            auditLog);
     for (String warning : security.warnings()) {
       LOG.warn("{}", warning);
     }
@@ -156,6 +158,13 @@ final class SecuritySetup implements AutoCloseable {
                 NodeJoin.peerFiles(configuration).map(PeerFiles::authorities)));
     resources.add(identity);
     return Optional.of(identity);
+  }
+
+  /** Makes changes to the tokens take effect, and records which ones this server has accepted. */
+  void startReloading() throws IOException {
+    if (tokenRegistry.isPresent()) {
+      tokenRegistry.get().startReloading();
+    }
   }
 
   HttpServer.Security security() {

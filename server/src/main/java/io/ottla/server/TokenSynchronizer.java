@@ -2,13 +2,11 @@ package io.ottla.server;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeCommand;
-import io.ottla.platform.disk.Disk;
 import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenReplicator;
+import io.ottla.security.token.TokenSet;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,8 +17,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,9 +24,8 @@ import org.slf4j.LoggerFactory;
  * Synchronizes the token files of all nodes through the controller quorum. A change on one node
  * reaches the others within a second. Thread-safe: synchronization runs on a dedicated thread.
  *
- * <p>The sibling file {@code <name>.shared} holds the last synchronized contents. Like the base of
- * a three-way merge, it shows which side has changed. If both have, the replicated version wins,
- * and the local file is saved as {@code <name>.replaced}.
+ * <p>A local file that descends from the committed version is committed. Any other is replaced, so
+ * neither an old copy nor the later one of two concurrent changes can undo a committed change.
  */
 final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TokenSynchronizer.class);
@@ -38,16 +33,11 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   private static final Duration SYNC_INTERVAL = Duration.ofMillis(250);
 
   private final TokenFile file;
-  private final Disk disk;
   private final ReplicatedStore store;
-  private final Consumer<String> onSynchronized;
-  private final Path baseFile;
+  private final Runnable reloadFile;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("token-synchronizer").factory());
-
-  /** The base version while it cannot be written to its file, otherwise null. */
-  private @Nullable String unwrittenBase;
 
   private String lastLoggedError = "";
 
@@ -80,29 +70,13 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   /**
    * Creates a synchronizer that is not started yet.
    *
-   * @param onSynchronized receives the committed version that the file equals or is an edit of
+   * @param reloadFile makes the server examine and audit a change to the file, and blocks until
+   *     then
    */
-  TokenSynchronizer(
-      TokenFile file, Disk disk, ReplicatedStore store, Consumer<String> onSynchronized) {
-    this.onSynchronized = onSynchronized;
+  TokenSynchronizer(TokenFile file, ReplicatedStore store, Runnable reloadFile) {
     this.file = file;
-    this.disk = disk;
     this.store = store;
-    this.baseFile = siblingFile(file, "shared");
-  }
-
-  /**
-   * Returns the tokens with which a formerly standalone server bootstraps the deployment. Also
-   * records them as the base version, so that later local edits are replicated.
-   */
-  static String bootstrapTokens(TokenFile file, Disk disk) throws IOException {
-    String text = file.readText();
-    disk.writeDurably(siblingFile(file, "shared"), text.getBytes(StandardCharsets.UTF_8));
-    return text;
-  }
-
-  private static Path siblingFile(TokenFile file, String extension) {
-    return file.path().resolveSibling(file.path().getFileName() + "." + extension);
+    this.reloadFile = reloadFile;
   }
 
   void start() {
@@ -146,9 +120,9 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
    * crashes before writing its file, it picks up the change after restarting.
    */
   @Override
-  public boolean replace(String expected, String updated)
+  public boolean replace(TokenSet expected, TokenSet updated)
       throws IOException, TokenChangeRejectedException {
-    if (updated.length() > MAX_CHARS) {
+    if (updated.text().length() > MAX_CHARS) {
       throw new TokenChangeRejectedException(
           "the token file would be too large to replicate: revoke some tokens first");
     }
@@ -172,13 +146,13 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
     return store.awaitPropagation();
   }
 
-  private boolean commitIfUnchanged(String expected, String updated)
+  private boolean commitIfUnchanged(TokenSet expected, TokenSet updated)
       throws IOException, InterruptedException {
     sync();
-    if (!file.readText().equals(expected)) {
+    if (!file.read().equals(expected)) {
       return false;
     }
-    store.commit(expected, updated);
+    store.commit(expected.text(), updated.text());
     trySync();
     return true;
   }
@@ -189,55 +163,25 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
     if (snapshot.isEmpty()) {
       return;
     }
-    String committed = snapshot.get();
-    String local = file.readText();
-    String base = readBase();
-    if (local.equals(committed)) {
-      onSynchronized.accept(committed);
-      if (!base.equals(committed) || unwrittenBase != null) {
-        writeBase(committed);
-      }
-    } else if (committed.isEmpty() || base.equals(committed)) {
-      onSynchronized.accept(committed);
-      if (local.length() > MAX_CHARS) {
+    reloadFile.run();
+    TokenSet local = file.read();
+    TokenSet committed = snapshot.get().isEmpty() ? TokenSet.EMPTY : file.parse(snapshot.get());
+    if (!local.equals(committed) && isNewer(local, committed)) {
+      if (local.text().length() > MAX_CHARS) {
         throw new IOException(
             "%s has %d characters, but at most %d can be replicated: revoke some tokens"
-                .formatted(file.path(), local.length(), MAX_CHARS));
+                .formatted(file.path(), local.text().length(), MAX_CHARS));
       }
-      store.commit(committed, local);
-      onSynchronized.accept(local);
-      writeBase(local);
-    } else {
-      if (!local.equals(base)) {
-        LOG.warn(
-            "tokens were changed both locally and on another node, using the replicated version:"
-                + " backup={}",
-            siblingFile(file, "replaced"));
-        write(siblingFile(file, "replaced"), local);
-      }
-      file.replaceIfUnchanged(local, committed);
-      if (file.readText().equals(committed)) {
-        onSynchronized.accept(committed);
-        writeBase(committed); // or the update would later look like a local edit
-      }
+      store.commit(committed.text(), local.text());
+      committed = local;
     }
+    file.replaceIfUnchanged(local, committed);
   }
 
-  private String readBase() throws IOException {
-    if (unwrittenBase != null) {
-      return unwrittenBase;
-    }
-    return disk.exists(baseFile) ? new String(disk.readAll(baseFile), StandardCharsets.UTF_8) : "";
-  }
-
-  private void writeBase(String text) throws IOException {
-    unwrittenBase = text;
-    write(baseFile, text);
-    unwrittenBase = null;
-  }
-
-  private void write(Path path, String text) throws IOException {
-    disk.writeDurably(path, text.getBytes(StandardCharsets.UTF_8));
+  /** Versions that differ only in their layout descend from each other, and neither is newer. */
+  private static boolean isNewer(TokenSet local, TokenSet committed) {
+    return committed.equals(TokenSet.EMPTY)
+        || (local.descendsFrom(committed) && !committed.descendsFrom(local));
   }
 
   @Override

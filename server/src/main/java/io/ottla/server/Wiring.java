@@ -111,6 +111,7 @@ final class Wiring {
     SecuritySetup securitySetup = SecuritySetup.open(configuration);
     HttpServer http;
     try {
+      securitySetup.startReloading();
       http =
           HttpServer.start(
               new HttpServer.Config(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
@@ -13,6 +14,7 @@ import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.TokenReplicator.NotCommittedException;
+import io.ottla.security.token.TokenSet;
 import io.ottla.security.token.Tokens;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,7 +52,7 @@ class TokenSynchronizerTest {
       Files.copy(initialFile, path);
       TokenFile file = new TokenFile(disk, path);
       tokens = new Tokens(file, InstantSource.system());
-      sharedTokens = new TokenSynchronizer(file, disk, this, _ -> {});
+      sharedTokens = new TokenSynchronizer(file, this, () -> {});
     }
 
     private List<String> tokenNames() throws IOException {
@@ -171,16 +173,16 @@ class TokenSynchronizerTest {
     syncAll();
     Node full = nodes.getLast();
     full.failWritesTo("tokens.json");
-    try (TokenRegistry registry = TokenRegistry.start(full.tokens.file(), InstantSource.system())) {
+    try (TokenRegistry registry =
+        TokenRegistry.start(full.tokens.file(), InstantSource.system(), new AuditLog())) {
       registry.follow(full);
-      registry.onFileSynchronized(committed);
       Principal connected = registry.authenticate(revoked).orElseThrow();
 
       elsewhere.revoke("old");
       String created = elsewhere.create("new", ADMIN, Optional.empty()).secret().reveal();
       syncAll();
 
-      assertThat(full.tokenNames()).containsExactly("me", "old");
+      assertThat(full.tokens.file().path()).content().contains("\"old\"").doesNotContain("\"new\"");
       assertThat(registry.authenticate(revoked)).isEmpty();
       assertThat(registry.isValid(connected)).isFalse();
       assertThat(registry.authenticate(created)).isPresent();
@@ -200,7 +202,7 @@ class TokenSynchronizerTest {
     String local = node.tokens.create("local", ADMIN, Optional.empty()).secret().reveal();
 
     try (TokenRegistry registry =
-        TokenRegistry.start(node.tokens.file(), InstantSource.fixed(now))) {
+        TokenRegistry.start(node.tokens.file(), InstantSource.fixed(now), new AuditLog())) {
       List<Principal> principals =
           Stream.of(replicated, inDoubt, local)
               .map(secret -> registry.authenticate(secret).orElseThrow())
@@ -214,18 +216,35 @@ class TokenSynchronizerTest {
     }
   }
 
-  /** The revocation restores the contents of the outdated base file. */
   @Test
-  void nodeThatCannotWriteItsBaseFileDoesNotRestoreRevokedToken() throws Exception {
+  void oldCopyOnOneNodeChangesNothing() throws Exception {
     createThreeNodes();
-    nodes.getLast().failWritesTo("tokens.json.shared");
-    nodes.getFirst().tokens.create("shop", ADMIN, Optional.empty());
+    nodes.getFirst().tokens.create("new-admin", ADMIN, Optional.empty());
+    nodes.getFirst().tokens.revoke("me");
+    syncAll();
+    Path oldCopy = directory.resolve("first.json");
+
+    Files.write(nodes.getLast().tokens.file().path(), Files.readAllBytes(oldCopy));
     syncAll();
 
-    nodes.getFirst().tokens.revoke("shop");
+    for (Node node : nodes) {
+      assertThat(node.tokenNames()).containsExactly("new-admin");
+      assertThat(node.tokens.file().path()).hasContent(committed);
+    }
+  }
+
+  /** A recovery of the controller quorum can start from a state that lacks the latest changes. */
+  @Test
+  void revocationThatTheQuorumHasLostIsCommittedAgain() throws Exception {
+    createThreeNodes();
+    String beforeRevocation = committed;
+    nodes.getFirst().tokens.revoke("me");
+    nodes.getFirst().syncOnce();
+
+    committed = beforeRevocation;
     syncAll();
 
-    assertThat(committed).doesNotContain("shop");
+    assertThat(committed).doesNotContain("\"me\"");
   }
 
   @Test
@@ -247,12 +266,9 @@ class TokenSynchronizerTest {
   @Test
   void singleNodeMigrationPreservesTokens() throws Exception {
     createThreeNodes();
-    for (int id = 1; id <= 3; id++) {
-      Files.delete(directory.resolve("node-" + id).resolve("tokens.json.shared"));
-    }
     Node server = nodes.getFirst();
     server.tokens.create("shop", ADMIN, Optional.empty());
-    committed = TokenSynchronizer.bootstrapTokens(server.tokens.file(), new SystemDisk());
+    committed = server.tokens.file().read().text();
     server.tokens.revoke("me"); // The other nodes are still copying its brokers.
 
     nodes = new ArrayList<>(nodes.reversed());
@@ -279,9 +295,10 @@ class TokenSynchronizerTest {
 
     syncAll();
 
-    String expectedContent = nodes.getFirst().tokens.file().readText();
+    String expectedContent = nodes.getFirst().tokens.file().read().text();
     assertThat(nodes)
-        .allSatisfy(node -> assertThat(node.tokens.file().readText()).isEqualTo(expectedContent));
+        .allSatisfy(
+            node -> assertThat(node.tokens.file().read().text()).isEqualTo(expectedContent));
   }
 
   @Test
@@ -317,7 +334,7 @@ class TokenSynchronizerTest {
     receivingNode.tokens.create("made", ADMIN, Optional.empty());
 
     assertThat(receivingNode.tokenNames()).containsExactly("me", "other", "made");
-    assertThat(committed).isEqualTo(receivingNode.tokens.file().readText());
+    assertThat(committed).isEqualTo(receivingNode.tokens.file().read().text());
   }
 
   @Test
@@ -360,16 +377,17 @@ class TokenSynchronizerTest {
   void rejectsTokenFileTooLargeToReplicateBeforeWriting() throws Exception {
     createThreeNodes();
     Node receivingNode = nodes.getFirst();
-    String originalContent = receivingNode.tokens.file().readText();
+    TokenSet original = receivingNode.tokens.file().read();
+    String tooLong = original.text() + " ".repeat(TokenSynchronizer.MAX_CHARS);
 
     assertThatThrownBy(
             () ->
                 receivingNode.sharedTokens.replace(
-                    originalContent, originalContent + " ".repeat(TokenSynchronizer.MAX_CHARS)))
+                    original, receivingNode.tokens.file().parse(tooLong)))
         .isInstanceOf(TokenChangeRejectedException.class)
         .hasMessageContaining("revoke some tokens first");
-    assertThat(receivingNode.tokens.file().readText())
-        .isEqualTo(originalContent)
+    assertThat(receivingNode.tokens.file().read().text())
+        .isEqualTo(original.text())
         .isEqualTo(committed);
   }
 }

@@ -59,10 +59,7 @@ public record NodeConfig(
   /** Reads the tokens that a standalone server had before its migration to multiple nodes. */
   @FunctionalInterface
   public interface InitialTokens {
-    /**
-     * Returns the content of the token file. It is the baseline against which later changes to the
-     * file are detected.
-     */
+    /** Returns the content of the token file. */
     String read() throws IOException;
   }
 

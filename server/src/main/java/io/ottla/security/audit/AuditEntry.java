@@ -18,7 +18,7 @@ import java.util.Map;
  * @param caller the principal's name, or {@code -} if unknown
  * @param credential the non-secret identifier of the credentials
  * @param remote the client's address
- * @param protocol {@code http} or {@code kafka}
+ * @param protocol {@code http} or {@code kafka}, or {@code file} if no request caused the entry
  * @param method the HTTP method, or the name of the Kafka API
  * @param path the HTTP path, without the query; empty for Kafka
  */

@@ -11,6 +11,7 @@ import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.audit.AuditedRequest.Origin;
 import io.ottla.security.authentication.Principal;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -21,6 +22,7 @@ import java.util.Deque;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -86,6 +88,19 @@ public final class AuditLog {
   /** Returns the time at which recording started. */
   public Instant since() {
     return since;
+  }
+
+  /**
+   * Records that the server has found a change to a file of tokens or certificates.
+   *
+   * @param fields what the new contents are or change, without secrets
+   * @param error why the contents were rejected; empty if they are now in use
+   */
+  public void writeReload(Path file, Map<String, String> fields, String error) {
+    write(
+        error.isEmpty() ? AuditOutcome.CHANGED : AuditOutcome.FAILED,
+        new Details(OperationType.FILE_RELOAD, "", file.toString(), fields, error),
+        new Origin(Optional.empty(), "", "file", "", ""));
   }
 
   /** Writes an entry, and blocks until its line is logged. */

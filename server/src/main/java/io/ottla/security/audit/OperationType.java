@@ -9,6 +9,8 @@ public enum OperationType {
   REQUEST("request"),
   TOKEN_CREATE("token.create"),
   TOKEN_REVOKE("token.revoke"),
+  /** The server has found a change to a file of tokens or certificates. */
+  FILE_RELOAD("file.reload"),
   CLUSTER_CREATE("cluster.create"),
   CLUSTER_ALTER("cluster.alter"),
   CLUSTER_SPLIT("cluster.split"),

@@ -1,11 +1,11 @@
 package io.ottla.security.token;
 
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.scram.ScramMechanism;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
@@ -13,9 +13,11 @@ import java.security.MessageDigest;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -34,11 +36,12 @@ import org.slf4j.LoggerFactory;
  * within a second. An unknown token triggers an immediate check, because it may have just been
  * created.
  *
- * <p>While the file is missing or corrupt, the last loaded tokens remain valid. Losing the file
- * must neither lock out all clients nor disable authentication.
+ * <p>While the file is missing, corrupt or stale, the last loaded tokens remain valid. Losing the
+ * file must neither lock out all clients nor disable authentication. Each change to the file that
+ * the server did not make is audited.
  *
- * <p>In a multi-node deployment, the committed tokens take precedence until the file is known to
- * include them. A revocation therefore takes effect even if the file cannot be written.
+ * <p>In a multi-node deployment, the committed tokens take precedence unless the file descends from
+ * them. A revocation therefore takes effect even if the file cannot be written.
  */
 public final class TokenRegistry implements Authenticator, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TokenRegistry.class);
@@ -48,19 +51,17 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
 
   private final TokenFile file;
   private final InstantSource clock;
+  private final AuditLog auditLog;
   private final ScheduledExecutorService reloadExecutor =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("token-reloader").factory());
 
-  private volatile Map<String, Token> fileTokens = Map.of();
+  private volatile TokenSet loaded = TokenSet.EMPTY;
 
   /** Null in a single-node deployment. */
   private volatile @Nullable CommittedTokens committed;
 
-  /** The committed version that the loaded file equals, or is a local edit of. */
-  private volatile String fileBase = "";
-
-  private volatile ParsedTokens parsedCommitted = new ParsedTokens("", Map.of());
+  private volatile Lookup lookup = new Lookup(TokenSet.EMPTY, "", Set.of(), Map.of());
 
   /**
    * The file's attributes at the last load; null forces a reload. After startup, accessed only by
@@ -79,7 +80,17 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
    */
   private record FileStamp(FileTime modified, long sizeBytes, @Nullable Object fileKey) {}
 
-  private record ParsedTokens(String text, Map<String, Token> byId) {}
+  /**
+   * What follows from one loaded and one committed version.
+   *
+   * @param byId the tokens that are in effect
+   */
+  private record Lookup(
+      TokenSet loaded, String committedText, Set<String> committedIds, Map<String, Token> byId) {
+    boolean isFor(TokenSet otherLoaded, String otherCommittedText) {
+      return loaded.equals(otherLoaded) && committedText.equals(otherCommittedText);
+    }
+  }
 
   /** This node's copy of the tokens that the controller quorum has committed. Must not block. */
   public interface CommittedTokens {
@@ -98,7 +109,8 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
     Duration timeSinceConfirmation();
   }
 
-  private TokenRegistry(TokenFile file, InstantSource clock) {
+  private TokenRegistry(TokenFile file, InstantSource clock, AuditLog auditLog) {
+    this.auditLog = auditLog;
     this.file = file;
     this.clock = clock;
   }
@@ -108,14 +120,36 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
    *
    * @throws IOException if the file is missing or corrupt
    */
-  public static TokenRegistry start(TokenFile file, InstantSource clock) throws IOException {
-    TokenRegistry registry = new TokenRegistry(file, clock);
-    registry.reloadIfChanged();
+  public static TokenRegistry start(TokenFile file, InstantSource clock, AuditLog auditLog)
+      throws IOException {
+    TokenRegistry registry = open(file, clock, auditLog);
+    registry.startReloading();
+    return registry;
+  }
+
+  /**
+   * Loads the tokens, without writing any file.
+   *
+   * @throws IOException if the file is corrupt, or has been lost
+   */
+  public static TokenRegistry open(TokenFile file, InstantSource clock, AuditLog auditLog)
+      throws IOException {
+    TokenRegistry registry = new TokenRegistry(file, clock, auditLog);
+    registry.loaded = file.read();
+    return registry;
+  }
+
+  /**
+   * Accepts the file, and starts monitoring it for changes. Call it once, before any other method.
+   *
+   * @throws IOException if the file is missing or corrupt
+   */
+  public void startReloading() throws IOException {
+    reloadIfChanged();
     long intervalMillis = POLL_INTERVAL.toMillis();
     var _ =
-        registry.reloadExecutor.scheduleWithFixedDelay(
-            registry::poll, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
-    return registry;
+        reloadExecutor.scheduleWithFixedDelay(
+            this::poll, intervalMillis, intervalMillis, TimeUnit.MILLISECONDS);
   }
 
   /** Takes the committed tokens into account from now on. */
@@ -123,47 +157,34 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
     committed = tokens;
   }
 
-  /**
-   * Records that the file equals the given committed version, or is a local edit of it. The file is
-   * reloaded asynchronously, and is then used until another version is committed.
-   */
-  public void onFileSynchronized(String committedText) {
-    reloadExecutor.execute(
-        () -> {
-          poll();
-          if (loadedStamp != null) {
-            fileBase = committedText;
-          }
-        });
-  }
-
   /** Returns the tokens that are in effect. */
   private Map<String, Token> tokensById() {
-    CommittedTokens source = committed;
-    String text = source == null ? "" : source.text();
-    if (text.isEmpty() || text.equals(fileBase)) {
-      return fileTokens;
-    }
-    return committedById(text);
+    return lookup().byId();
   }
 
-  private Map<String, Token> committedById(String text) {
-    ParsedTokens parsed = parsedCommitted;
-    return parsed.text().equals(text) ? parsed.byId() : parseCommitted(text);
+  private Lookup lookup() {
+    CommittedTokens source = committed;
+    String text = source == null ? "" : source.text();
+    TokenSet local = loaded;
+    Lookup cached = lookup;
+    return cached.isFor(local, text) ? cached : buildLookup(local, text);
   }
 
   /** Synchronized so that concurrent requests parse a new version only once. */
-  private synchronized Map<String, Token> parseCommitted(String text) {
-    if (!parsedCommitted.text().equals(text)) {
-      List<Token> tokens = List.of();
+  private synchronized Lookup buildLookup(TokenSet local, String text) {
+    if (!lookup.isFor(local, text)) {
       try {
-        tokens = file.parse(text.getBytes(StandardCharsets.UTF_8));
+        TokenSet replicated = text.isEmpty() ? TokenSet.EMPTY : file.parse(text);
+        TokenSet current = local.descendsFrom(replicated) ? local : replicated;
+        lookup =
+            new Lookup(
+                local, text, indexById(replicated.tokens()).keySet(), indexById(current.tokens()));
       } catch (IOException e) {
         LOG.error("failed to parse the replicated tokens, rejecting all tokens", e);
+        lookup = new Lookup(local, text, Set.of(), Map.of());
       }
-      parsedCommitted = new ParsedTokens(text, indexById(tokens));
     }
-    return parsedCommitted.byId();
+    return lookup;
   }
 
   private static Map<String, Token> indexById(List<Token> tokens) {
@@ -190,10 +211,28 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
     if (stamp.equals(loadedStamp)) {
       return;
     }
-    List<Token> tokens = file.read();
-    fileTokens = indexById(tokens);
+    TokenFile.Reload reload = file.reload();
+    loaded = reload.current();
     loadedStamp = stamp;
-    LOG.info("loaded tokens: count={}", tokens.size());
+    report(reload);
+  }
+
+  private void report(TokenFile.Reload reload) {
+    if (reload.isStale()) {
+      LOG.error(
+          "ignoring {}, because it was not made from the tokens that are in use, or was edited by"
+              + " hand. {}",
+          file.path(),
+          file.remedy());
+    } else {
+      LOG.info("loaded tokens: count={}", reload.found().tokens().size());
+    }
+    if (!reload.previous().equals(TokenSet.EMPTY) && !reload.previous().equals(reload.found())) {
+      Map<String, String> fields = new LinkedHashMap<>();
+      fields.put("added", reload.found().namesMissingFrom(reload.previous()).toString());
+      fields.put("removed", reload.previous().namesMissingFrom(reload.found()).toString());
+      auditLog.writeReload(file.path(), fields, reload.isStale() ? "stale_file" : "");
+    }
   }
 
   @Override
@@ -237,7 +276,7 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
   }
 
   /** Checks the file on the reload thread, and blocks until the check has finished. */
-  private void pollNow() {
+  public void pollNow() {
     try {
       reloadExecutor.submit(this::poll).get();
     } catch (InterruptedException e) {
@@ -274,10 +313,11 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
    * node knows such a token, so none can have revoked it.
    */
   private boolean isCreatedDuringIsolation(String id, CommittedTokens source) {
-    Token token = fileTokens.get(id);
+    Lookup current = lookup();
+    Token token = current.byId().get(id);
     return token != null
         && token.createdAt().isAfter(clock.instant().minus(source.timeSinceConfirmation()))
-        && !committedById(source.text()).containsKey(id);
+        && !current.committedIds().contains(id);
   }
 
   @Override

@@ -18,7 +18,8 @@ public interface TokenReplicator {
    * @throws NotCommittedException if the change was not committed in time. The local file is
    *     unchanged, but the change may still be committed later
    */
-  boolean replace(String expected, String updated) throws IOException, TokenChangeRejectedException;
+  boolean replace(TokenSet expected, TokenSet updated)
+      throws IOException, TokenChangeRejectedException;
 
   /**
    * Blocks for a few seconds at most, until so many nodes have stored the committed tokens that all

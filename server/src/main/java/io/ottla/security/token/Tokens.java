@@ -58,10 +58,10 @@ public final class Tokens {
       return;
     }
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      String current = file.readText();
-      String updated;
+      TokenSet current = file.read();
+      TokenSet updated;
       try {
-        updated = file.previewUpdate(current, change);
+        updated = TokenFile.nextVersion(current, change);
       } catch (TokenChangeRejectedException e) {
         // The file may be outdated. Committing it unchanged proves that it is not.
         if (currentReplicator.replace(current, current)) {
@@ -86,7 +86,7 @@ public final class Tokens {
 
   /** Returns all tokens in creation order, including expired ones. */
   public List<Token> list() throws IOException {
-    return file.exists() ? file.read() : List.of();
+    return file.read().tokens();
   }
 
   /**

@@ -65,7 +65,7 @@ class ClientCertificateAuthenticationTest {
             .create("reader", Permissions.parse("describe:*"), Optional.empty())
             .secret()
             .reveal();
-    tokenRegistry = TokenRegistry.start(file, InstantSource.system());
+    tokenRegistry = TokenRegistry.start(file, InstantSource.system(), new AuditLog());
     identity =
         TlsIdentity.start(
             new TlsFiles(

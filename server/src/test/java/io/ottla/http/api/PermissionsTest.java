@@ -207,7 +207,7 @@ class PermissionsTest {
       createToken(
           caller.getKey(), Permissions.of(caller.getValue().stream().map(Grant::parse).toList()));
     }
-    tokenRegistry = TokenRegistry.start(file, InstantSource.system());
+    tokenRegistry = TokenRegistry.start(file, InstantSource.system(), new AuditLog());
     server =
         EmbeddedDeployment.open(
             directory.resolve("data"),

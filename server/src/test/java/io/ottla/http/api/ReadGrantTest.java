@@ -116,7 +116,7 @@ class ReadGrantTest {
             .create("limited", Permissions.parse("read:large?mine"), limits, Optional.empty())
             .secret()
             .reveal();
-    registry = TokenRegistry.start(tokens.file(), InstantSource.system());
+    registry = TokenRegistry.start(tokens.file(), InstantSource.system(), new AuditLog());
     server =
         EmbeddedDeployment.open(
             directory.resolve("data"),

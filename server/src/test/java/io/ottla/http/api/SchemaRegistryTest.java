@@ -77,7 +77,7 @@ class SchemaRegistryTest {
               .reveal());
     }
     client = HttpClient.newHttpClient();
-    tokenRegistry = TokenRegistry.start(file, InstantSource.system());
+    tokenRegistry = TokenRegistry.start(file, InstantSource.system(), new AuditLog());
     var security =
         new HttpServer.Security(
             AuthenticatorChain.of(List.of(tokenRegistry), Optional.empty()),

@@ -386,7 +386,9 @@ class AuditedOperationsTest {
                 kafkaCases().stream().map(KafkaCase::entries))
             .flatMap(List::stream);
 
-    assertThat(entries.map(entry -> entry.split(" ", -1)[1]))
+    // No request causes a reload. TokensTest and the tests of the certificates cover it.
+    assertThat(
+            Stream.concat(entries.map(entry -> entry.split(" ", -1)[1]), Stream.of("file.reload")))
         .hasSameElementsAs(Stream.of(OperationType.values()).map(OperationType::text).toList());
   }
 

@@ -9,6 +9,7 @@ import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
 import io.ottla.security.authentication.RateLimits;
@@ -84,7 +85,7 @@ class KafkaAuthenticationTest {
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());
     createToken("first");
-    tokenRegistry = TokenRegistry.start(file, InstantSource.system());
+    tokenRegistry = TokenRegistry.start(file, InstantSource.system(), new AuditLog());
     AuthenticatorChain authenticators =
         AuthenticatorChain.of(
             List.of(tokenRegistry),

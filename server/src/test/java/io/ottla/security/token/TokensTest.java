@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.PageRequest;
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
@@ -13,10 +16,12 @@ import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
@@ -32,6 +37,7 @@ class TokensTest {
 
   private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private final InstantSource clock = () -> now;
+  private final AuditLog auditLog = new AuditLog();
   private TokenFile file;
   private Tokens tokens;
 
@@ -68,7 +74,7 @@ class TokensTest {
   @Test
   void registryPicksUpFileChanges() throws Exception {
     CreatedToken first = create("first");
-    try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
+    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
       Principal principal = registry.authenticate(first.secret().reveal()).orElseThrow();
       assertThat(principal.name()).isEqualTo("first");
 
@@ -88,7 +94,7 @@ class TokensTest {
     String invalidSecret =
         validSecret.substring(0, validSecret.length() - 1)
             + (validSecret.endsWith("x") ? "y" : "x");
-    try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
+    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
       assertThat(registry.authenticate(invalidSecret)).isEmpty();
       assertThat(registry.authenticate("")).isEmpty();
       assertThat(registry.authenticate(validSecret + "\n")).isEmpty();
@@ -109,7 +115,7 @@ class TokensTest {
   @Test
   void expiredTokenIsRejectedAndItsNameCanBeReused() throws Exception {
     CreatedToken created = tokens.create("web", Permissions.ALL, Optional.of(Duration.ofHours(1)));
-    try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
+    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
       Principal principal = registry.authenticate(created.secret().reveal()).orElseThrow();
 
       now = now.plus(Duration.ofHours(1));
@@ -121,40 +127,138 @@ class TokensTest {
     assertThat(tokens.list()).hasSize(1);
   }
 
+  /** Returns the tokens as {@code ottla token --token-file} sees them, in another process. */
+  private Tokens commandLine(Path path) {
+    return new Tokens(new TokenFile(new SystemDisk(), path), clock);
+  }
+
+  private List<String> auditedReloads() {
+    return auditLog
+        .newest(EnumSet.allOf(AuditOutcome.class), PageRequest.first(100))
+        .items()
+        .stream()
+        .map(entry -> entry.outcome().text() + " " + entry.fields())
+        .toList()
+        .reversed();
+  }
+
   @Test
-  void registryFollowsRecreatedFileAndIgnoresCorruptFile() throws Exception {
+  void oldCopyOfTheFileChangesNothingAlsoAfterARestart() throws Exception {
+    String revoked = create("first").secret().reveal();
+    byte[] oldCopy = Files.readAllBytes(file.path());
+    String current;
+    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+      current = create("second").secret().reveal();
+      tokens.revoke("first");
+
+      Files.write(file.path(), oldCopy);
+      registry.pollNow();
+
+      assertThat(registry.authenticate(revoked)).isEmpty();
+      assertThat(registry.authenticate(current)).isPresent();
+      assertThat(auditedReloads()).containsExactly("failed {added=[first], removed=[second]}");
+    }
+
+    Tokens restarted = commandLine(file.path());
+    try (TokenRegistry registry = TokenRegistry.start(restarted.file(), clock, auditLog)) {
+      assertThat(registry.authenticate(revoked)).isEmpty();
+      assertThat(registry.authenticate(current)).isPresent();
+      assertThat(restarted.list()).extracting(Token::name).containsExactly("second");
+
+      restarted.revoke("second");
+      registry.pollNow();
+
+      assertThat(registry.authenticate(current)).isEmpty();
+      assertThat(directory.resolve("tokens.json.replaced")).hasBinaryContent(oldCopy);
+    }
+  }
+
+  @Test
+  void oldCopyStaysStaleHoweverOftenItIsChanged() throws Exception {
+    String revoked = create("first").secret().reveal();
+    Path copy = Files.copy(file.path(), directory.resolve("copy.json"));
+    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+      tokens.revoke("first");
+      for (int i = 0; i < 3; i++) {
+        commandLine(copy).create("other-" + i, Permissions.ALL, Optional.empty());
+      }
+
+      Files.copy(copy, file.path(), StandardCopyOption.REPLACE_EXISTING);
+      registry.pollNow();
+
+      assertThat(registry.authenticate(revoked)).isEmpty();
+    }
+  }
+
+  @Test
+  void fileThatIsMaintainedElsewhereCanBeInstalledAfterEachChange() throws Exception {
+    String first = create("first").secret().reveal();
+    Path copy = Files.copy(file.path(), directory.resolve("copy.json"));
+    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+      commandLine(copy).create("second", Permissions.ALL, Optional.empty());
+      Files.move(
+          Files.copy(copy, directory.resolve("next")), file.path(), StandardCopyOption.ATOMIC_MOVE);
+      registry.pollNow();
+      commandLine(copy).create("third", Permissions.ALL, Optional.empty());
+      commandLine(copy).revoke("first");
+      Files.move(copy, file.path(), StandardCopyOption.ATOMIC_MOVE);
+      registry.pollNow();
+
+      assertThat(registry.authenticate(first)).isEmpty();
+      assertThat(auditedReloads())
+          .containsExactly(
+              "changed {added=[second], removed=[]}", "changed {added=[third], removed=[first]}");
+    }
+  }
+
+  @Test
+  void editByHandCanRemoveATokenButNotBringItBack() throws Exception {
+    String secret = create("leaked").secret().reveal();
+    String original = Files.readString(file.path());
+    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+      Files.writeString(file.path(), original.replaceFirst("(?s)(\"tokens\" : ).*", "$1[]}"));
+      registry.pollNow();
+      assertThat(registry.authenticate(secret)).isEmpty();
+
+      Files.writeString(file.path(), original);
+      registry.pollNow();
+      assertThat(registry.authenticate(secret)).isEmpty();
+    }
+  }
+
+  @Test
+  void missingOrCorruptFileLocksNobodyOutAndIsNotOverwritten() throws Exception {
     CreatedToken created = create("web");
-    byte[] originalBytes = Files.readAllBytes(file.path());
-    try (TokenRegistry registry = TokenRegistry.start(file, clock)) {
+    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
       Files.delete(file.path());
-      create("after-the-loss"); // Creates a new file without the first token.
-      Awaitility.await().until(() -> registry.authenticate(created.secret().reveal()).isEmpty());
+      registry.pollNow();
+      assertThat(registry.authenticate(created.secret().reveal())).isPresent();
+      assertThatThrownBy(() -> commandLine(file.path()).revoke("web"))
+          .hasMessageContainingAll("is missing", "tokens.json.accepted");
 
-      Files.write(file.path(), originalBytes);
-      Awaitility.await().until(() -> registry.authenticate(created.secret().reveal()).isPresent());
-
-      Files.writeString(file.path(), "{\"version\":2,");
-      Awaitility.await()
-          .during(Duration.ofMillis(600))
-          .until(() -> registry.authenticate(created.secret().reveal()).isPresent());
+      Files.writeString(file.path(), "{\"version\":3,");
+      registry.pollNow();
+      assertThat(registry.authenticate(created.secret().reveal())).isPresent();
       assertThatThrownBy(() -> create("another"))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("is not a valid token file: line 1");
-      assertThat(file.path()).hasContent("{\"version\":2,");
+      assertThat(file.path()).hasContent("{\"version\":3,");
     }
   }
 
   @Test
   void invalidFileProducesDescriptiveError() throws Exception {
-    assertThatThrownBy(() -> TokenRegistry.start(file, clock)).isInstanceOf(IOException.class);
+    assertThatThrownBy(() -> TokenRegistry.start(file, clock, auditLog))
+        .isInstanceOf(IOException.class);
 
     Files.writeString(file.path(), "{\"version\":9,\"tokens\":[]}");
     assertThatThrownBy(file::read).hasMessageContaining("version 9");
 
-    Files.writeString(file.path(), "{\"version\":2,\"tokens\":[{\"name\":\"a\"}]}");
+    Files.writeString(
+        file.path(), "{\"version\":3,\"revisions\":[],\"tokens\":[{\"name\":\"a\"}]}");
     assertThatThrownBy(file::read).hasMessageContaining("is not a valid token file");
 
-    Files.writeString(file.path(), "{\"version\":2,\"tokens\":[],\"more\":1}");
+    Files.writeString(file.path(), "{\"version\":3,\"revisions\":[],\"tokens\":[],\"more\":1}");
     assertThatThrownBy(file::read).hasMessageContaining("more");
   }
 

@@ -5114,7 +5114,7 @@ paths:
                         caller: {description: The name of the principal; `-` if unknown, type: string}
                         credential: {description: The non-secret part of the credential; `-` if the principal is unknown, type: string}
                         remote: {description: The address of the client, type: string}
-                        protocol: {type: string, x-extensible-enum: [http, kafka]}
+                        protocol: {description: '`file` if the server has found a changed file', type: string, x-extensible-enum: [http, kafka, file]}
                         method: {description: The HTTP method or the name of the Kafka API, type: string}
                         path: {description: The HTTP path; empty for Kafka, type: string}
                   next_cursor: {$ref: '#/components/schemas/NextCursor'}
