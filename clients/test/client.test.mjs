@@ -302,7 +302,7 @@ test('the Node client', async (suite) => {
 });
 
 test('a secured server requires a trusted certificate and a token', async (t) => {
-  execSync('ottla certs --host 127.0.0.1', { stdio: 'pipe' });
+  execSync('ottla certs --create-ca --host 127.0.0.1', { stdio: 'pipe' });
   const token = String(execSync('ottla token create node --role admin --token-file node.json', { stdio: 'pipe' })).trim();
   const tls = ['--tls-cert', 'ottla-certs/server.pem', '--tls-key', 'ottla-certs/server-key.pem'];
   const url = (await startOttla(t, ['--token-file', 'node.json', ...tls])).url.replace('http', 'https');

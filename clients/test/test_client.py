@@ -40,7 +40,7 @@ class Server:
     def __init__(self):
         self.directory, self.port = tempfile.mkdtemp(dir="."), free_port()
         self.url = f"https://127.0.0.1:{self.port}"
-        self.run("ottla certs --host 127.0.0.1")
+        self.run("ottla certs --create-ca --host 127.0.0.1")
         self.token = self.run("ottla token create me --role admin --token-file tokens.json").strip()
         self.tls = ssl.create_default_context(cafile=f"{self.directory}/ottla-certs/ca.pem")
 

@@ -41,8 +41,8 @@ services:
     command:
       - |
         nodes='--host ottla-1 --host ottla-2 --host ottla-3'
-        ottla certs --dir /var/lib/ottla-certs --host ${PUBLIC_HOST:-localhost} --host localhost $$nodes
-        ottla certs node --dir /var/lib/ottla-certs/peers $$nodes
+        ottla certs --create-ca --dir /var/lib/ottla-certs --host ${PUBLIC_HOST:-localhost} --host localhost $$nodes
+        ottla certs node --create-ca --dir /var/lib/ottla-certs/peers $$nodes
     volumes: ["certs:/var/lib/ottla-certs"]
 
   ottla-1:

@@ -25,13 +25,24 @@ class CertificateIT {
   }
 
   private void generateCertificates(String... arguments) throws IOException {
-    String[] commandLine = new String[arguments.length + 3];
-    System.arraycopy(arguments, 0, commandLine, 3, arguments.length);
+    String[] commandLine = new String[arguments.length + 4];
+    System.arraycopy(arguments, 0, commandLine, 4, arguments.length);
     commandLine[0] = "certs";
     commandLine[1] = "--dir";
     commandLine[2] = directory.resolve("certs").toString();
+    commandLine[3] = "--create-ca";
     Result result = CliProcess.withoutServer(directory).run(commandLine);
     assertThat(result.exitCode()).as(result.err()).isZero();
+  }
+
+  @Test
+  void createsNoCaUnasked() throws IOException {
+    Result result =
+        CliProcess.withoutServer(directory).run("certs", "--dir", certFile("").toString());
+
+    assertThat(result.exitCode()).isNotZero();
+    assertThat(result.err()).contains("has no CA", "--create-ca");
+    assertThat(certFile("")).doesNotExist();
   }
 
   private String[] asClient(String client, String... command) {

@@ -46,7 +46,6 @@ public final class ConfigMain implements Callable<Integer> {
   private static void checkFiles(Configuration configuration) throws IOException {
     ((Logger) LoggerFactory.getLogger("io.ottla")).setLevel(Level.WARN);
     SecuritySetup.open(configuration).close();
-    var _ = NodeJoin.loadPeerTls(configuration);
   }
 
   @Override

@@ -6,7 +6,6 @@ import io.ottla.cluster.membership.Nodes;
 import io.ottla.http.server.HttpServer;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
-import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
 import io.ottla.security.token.Tokens;
 import io.ottla.server.config.Configuration;
@@ -29,14 +28,13 @@ final class NodeJoin {
    * Blocks until this node has joined the deployment. Meanwhile, {@code /health/ready} reports what
    * the node is waiting for.
    *
-   * @param tokens this server's tokens; empty without token authentication
    * @param isStopping returns true to abort the join
    * @return the deployment's nodes, or empty if the server is standalone
    */
   static Optional<Nodes> join(
       Configuration configuration,
       HttpServer http,
-      Optional<Tokens> tokens,
+      SecuritySetup securitySetup,
       BooleanSupplier isStopping)
       throws IOException {
     Optional<String> peerAddress = configuration.find(Settings.PEER);
@@ -48,13 +46,15 @@ final class NodeJoin {
     for (Path directory : configuration.get(Settings.DATA_DIR)) {
       directories.add(directory.toRealPath());
     }
-    Optional<PeerTls> peerTls = loadPeerTls(configuration);
+    Optional<Tokens> tokens = securitySetup.security().tokens();
+    Optional<PeerTls> peerTls = securitySetup.peerTls();
     peerTls.ifPresent(tls -> http.registerPeerCertificate(tls::expiresAt));
     try {
       Nodes nodes =
           Nodes.open(
               new NodeConfig(
                   peerAddress.get(),
+                  configuration.find(Settings.PEER_LISTEN).orElse(peerAddress.get()),
                   joinAddresses,
                   peerTls,
                   clientUrl(configuration, peerAddress.get(), http.port()),
@@ -90,25 +90,6 @@ final class NodeJoin {
       nodes.close();
       throw e;
     }
-  }
-
-  /** Loads this node's TLS identity for peer connections; empty if they do not use TLS. */
-  static Optional<PeerTls> loadPeerTls(Configuration configuration) throws IOException {
-    Optional<PeerFiles> files = peerFiles(configuration);
-    return files.isEmpty() ? Optional.empty() : Optional.of(PeerTls.open(files.get()));
-  }
-
-  /** Returns the TLS files for peer connections; empty if they do not use TLS. */
-  static Optional<PeerFiles> peerFiles(Configuration configuration) {
-    return configuration
-        .find(Settings.PEER_TLS)
-        .map(
-            directory ->
-                new PeerFiles(
-                    directory.resolve("node.pem"),
-                    directory.resolve("node-key.pem"),
-                    directory.resolve("ca.pem"),
-                    configuration.find(Settings.TLS_CLIENT_CA)));
   }
 
   /**

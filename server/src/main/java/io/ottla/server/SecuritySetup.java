@@ -1,11 +1,14 @@
 package io.ottla.server;
 
+import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.rpc.PeerFiles;
+import io.ottla.replication.rpc.PeerTls;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -45,6 +48,7 @@ final class SecuritySetup implements AutoCloseable {
   private final AuditLog auditLog = new AuditLog();
   private HttpServer.Security security;
   private Optional<TokenRegistry> tokenRegistry = Optional.empty();
+  private Optional<PeerTls> peerTls = Optional.empty();
 
   private SecuritySetup(String host) {
     this.security = HttpServer.Security.none(host);
@@ -88,6 +92,7 @@ final class SecuritySetup implements AutoCloseable {
     providerConfig(configuration)
         .ifPresent(config -> authenticators.add(new IdentityProvider(config, clock)));
     Optional<TlsIdentity> tls = startTls(configuration);
+    peerTls = loadPeerTls(configuration);
     Optional<ClientCertificates> certificates =
         configuration
             .find(Settings.TLS_CLIENT_CA)
@@ -155,16 +160,52 @@ final class SecuritySetup implements AutoCloseable {
                 certificate.get(),
                 key.get(),
                 configuration.find(Settings.TLS_CLIENT_CA),
-                NodeJoin.peerFiles(configuration).map(PeerFiles::authorities)));
+                peerFiles(configuration).map(PeerFiles::authorities)),
+            auditLog);
     resources.add(identity);
     return Optional.of(identity);
   }
 
-  /** Makes changes to the tokens take effect, and records which ones this server has accepted. */
+  private Optional<PeerTls> loadPeerTls(Configuration configuration) throws IOException {
+    Optional<PeerFiles> files = peerFiles(configuration);
+    if (files.isEmpty()) {
+      return Optional.empty();
+    }
+    String host = NodeConfig.parseAddress(configuration.get(Settings.PEER)).getHostString();
+    return Optional.of(PeerTls.open(files.get(), host, auditLog));
+  }
+
+  /** Returns the TLS files for peer connections; empty if they do not use TLS. */
+  private static Optional<PeerFiles> peerFiles(Configuration configuration) {
+    return configuration
+        .find(Settings.PEER_TLS)
+        .map(
+            directory ->
+                new PeerFiles(
+                    directory.resolve("node.pem"),
+                    directory.resolve("node-key.pem"),
+                    directory.resolve("ca.pem"),
+                    configuration.find(Settings.TLS_CLIENT_CA)));
+  }
+
+  /**
+   * Makes changes to the tokens and the peer certificates take effect, and records which tokens
+   * this server has accepted.
+   */
   void startReloading() throws IOException {
     if (tokenRegistry.isPresent()) {
       tokenRegistry.get().startReloading();
     }
+    if (peerTls.isPresent()) {
+      var task = new RecurringTask("peer-tls-reloader", Duration.ofSeconds(1), peerTls.get()::poll);
+      resources.add(task);
+      task.start(Thread.ofPlatform().daemon());
+    }
+  }
+
+  /** Returns this node's TLS identity for peer connections; empty if they do not use TLS. */
+  Optional<PeerTls> peerTls() {
+    return peerTls;
   }
 
   HttpServer.Security security() {

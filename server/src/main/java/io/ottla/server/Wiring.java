@@ -124,7 +124,7 @@ final class Wiring {
                       clientLimits(configuration, connections, descriptors.connections()),
                       securitySetup.security())
                   .withIngestPort(configuration.get(Settings.INGEST_PORT)));
-    } catch (RuntimeException e) {
+    } catch (IOException | RuntimeException e) {
       securitySetup.close();
       throw e;
     }
@@ -301,8 +301,7 @@ final class Wiring {
       throws IOException {
     new AuthenticationMarker(new SystemDisk(), configuration).enforce();
     new BucketMarker(new SystemDisk(), configuration).enforce();
-    Optional<Nodes> nodes =
-        NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping);
+    Optional<Nodes> nodes = NodeJoin.join(configuration, http, securitySetup, isStopping);
     crashes.beforeOpening().ifPresent(warning -> LOG.warn("{}", warning));
     return nodes;
   }

@@ -18,6 +18,7 @@ import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerTls;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.tls.CertificateAuthority;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -183,7 +184,9 @@ public final class ProposalBenchmark {
     return Optional.of(
         PeerTls.open(
             new PeerFiles(
-                certificate, tlsDirectory.resolve("node-key.pem"), authority.certificate())));
+                certificate, tlsDirectory.resolve("node-key.pem"), authority.certificate()),
+            "127.0.0.1",
+            new AuditLog()));
   }
 
   /** Connects all brokers to each other over sockets, and returns the resources to close. */

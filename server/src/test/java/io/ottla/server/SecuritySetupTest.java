@@ -17,6 +17,9 @@ import com.nimbusds.jose.util.Base64URL;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.ottla.kafka.sasl.SaslSession;
+import io.ottla.replication.rpc.PeerFiles;
+import io.ottla.replication.rpc.PeerTls;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.tls.CertificateAuthority;
@@ -35,6 +38,7 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
@@ -158,7 +162,12 @@ class SecuritySetupTest {
     Configuration configuration =
         configure(TLS + " --peer=127.0.0.1:1 --join=127.0.0.1:1 --peer-tls=$/peers");
     SecuritySetup.open(configuration).close();
-    assertThat(NodeJoin.loadPeerTls(configuration)).isPresent();
+    PeerFiles peerFiles =
+        new PeerFiles(
+            directory.resolve("peers/node.pem"),
+            directory.resolve("peers/node-key.pem"),
+            nodes.certificate(),
+            Optional.of(authority.certificate()));
     String clientCa = Files.readString(authority.certificate());
     Path subordinate = TestCertificates.issue(nodes, "subordinate", List.of());
 
@@ -168,7 +177,7 @@ class SecuritySetupTest {
 
       assertThatThrownBy(() -> SecuritySetup.open(configuration).close())
           .hasMessageContaining("could act as nodes");
-      assertThatThrownBy(() -> NodeJoin.loadPeerTls(configuration))
+      assertThatThrownBy(() -> PeerTls.open(peerFiles, "127.0.0.1", new AuditLog()))
           .hasMessageContaining("could act as nodes");
     }
   }

@@ -7,6 +7,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.HostNames;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "certs",
     description = {
-      "Issues a certificate and key from a private CA, which is created on first use.",
+      "Issues a certificate and key from the private CA in a directory.",
       "Intended for testing TLS and for your own machines. Clients must trust ca.pem (--cacert).",
       "A server started with --tls-client-ca ca.pem authenticates clients by certificate.",
       "Stability: stable."
@@ -57,6 +58,9 @@ public final class CertsCommand extends ConsoleCommand {
       description = "Output directory. Default: ./ottla-certs.")
   private Path directory;
 
+  @Option(names = "--create-ca", description = "Create the CA if the directory has none.")
+  private boolean mayCreateAuthority;
+
   @Override
   public Integer call() throws IOException {
     if (!NAME.matcher(name).matches() || name.equals("ca") || name.endsWith("-key")) {
@@ -66,6 +70,12 @@ public final class CertsCommand extends ConsoleCommand {
       throw CommandFailure.usage(
           "--client requires a NAME other than server and cannot be used with --host; example:"
               + " ./ottla certs --client shop");
+    }
+    if (!mayCreateAuthority && !Files.exists(directory.resolve("ca.pem"))) {
+      throw CommandFailure.failed(
+          directory.toAbsolutePath()
+              + " has no CA. To renew or add a certificate, give the directory of your CA with"
+              + " --dir. For a new CA, which no client or node trusts yet, add --create-ca.");
     }
     CertificateAuthority authority = CertificateAuthority.open(new SystemDisk(), directory);
     Path certificate =

@@ -65,7 +65,9 @@ final class SecuredServer implements AutoCloseable {
       Path workDir = directory.resolve("server");
       String adminToken;
       try (ShellSession shell = new ShellSession(workDir, Map.of("LC_ALL", "C"))) {
-        run(shell, "./ottla certs --host " + HOST_NAME + " --host " + machine.address());
+        run(
+            shell,
+            "./ottla certs --create-ca --host " + HOST_NAME + " --host " + machine.address());
         adminToken =
             run(shell, "./ottla token create me --role admin --token-file ottla-tokens.json");
       }

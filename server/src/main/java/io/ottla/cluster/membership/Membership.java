@@ -206,6 +206,16 @@ public final class Membership {
     return brokenLinks.describe();
   }
 
+  /** Returns what is wrong with the certificates of this node or its peers, or soon will be. */
+  public List<String> certificateWarnings() {
+    return tls.map(PeerTls::warnings).orElse(List.of());
+  }
+
+  /** Returns why this node's certificate allows no new connection, or empty if it does. */
+  public Optional<String> reasonCertificateUnusable() {
+    return tls.flatMap(PeerTls::reasonUnusable);
+  }
+
   /** Returns the broker status that each reachable node reports, by node id. */
   public SortedMap<Integer, BrokersStatus> brokerStatuses() {
     SortedMap<Integer, BrokersStatus> statuses = new TreeMap<>();

@@ -15,7 +15,8 @@ import java.util.Optional;
 /**
  * Configuration of a node in a multi-node deployment. Immutable.
  *
- * @param peerAddress the {@code host:port} on which this node listens for peers
+ * @param peerAddress the {@code host:port} at which other nodes reach this node
+ * @param listenAddress the {@code host:port} on which this node listens for them
  * @param joinAddresses peer addresses of all initial nodes, including this one; must be the same on
  *     each of them. A node that joins later may list any existing nodes
  * @param tls TLS identity for peer connections; empty for plaintext in a private network
@@ -28,6 +29,7 @@ import java.util.Optional;
  */
 public record NodeConfig(
     String peerAddress,
+    String listenAddress,
     List<String> joinAddresses,
     Optional<PeerTls> tls,
     String url,

@@ -121,9 +121,11 @@ public final class PeerConnection implements AutoCloseable {
               : tls.get().handshakeAsClient(rawSocket, address.getHostString());
       PeerConnection connection = new PeerConnection(rawSocket, socket, name);
       connection.exchange(Hello.forService(service).toFrame());
+      tls.ifPresent(secured -> secured.onConnected(address));
       return connection;
     } catch (IOException e) {
       Sockets.closeQuietly(rawSocket);
+      tls.ifPresent(secured -> secured.onConnectionFailed(address, e));
       throw deadline.isExpired() ? timeoutException("no connection to " + name, startNanos, e) : e;
     }
   }

@@ -1,10 +1,6 @@
 package io.ottla.replication.rpc;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -21,13 +17,5 @@ public record PeerFiles(
   /** Creates the files of a node whose clients have no certificates. */
   public PeerFiles(Path certificate, Path key, Path authorities) {
     this(certificate, key, authorities, Optional.empty());
-  }
-
-  /** Returns the modification times of the node's own three files. */
-  List<FileTime> lastModifiedTimes() throws IOException {
-    return List.of(
-        Files.getLastModifiedTime(certificate),
-        Files.getLastModifiedTime(key),
-        Files.getLastModifiedTime(authorities));
   }
 }

@@ -1,24 +1,40 @@
 package io.ottla.replication.rpc;
 
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.tls.CertifiedKey;
+import io.ottla.security.tls.ExpiryWarning;
+import io.ottla.security.tls.HostNames;
 import io.ottla.security.tls.Pem;
 import io.ottla.security.tls.SeparateAuthorities;
+import io.ottla.security.tls.WatchedFiles;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,50 +43,115 @@ import org.slf4j.LoggerFactory;
  * Mutual TLS between nodes. Both sides must present a certificate issued by the deployment's CA,
  * and the server's certificate must also match its address. Only TLS 1.3 is enabled. Thread-safe.
  *
- * <p>Modified files are reloaded and apply to new connections. They are checked at most once per
- * second. If the new files are invalid, the previous certificate remains in use.
+ * <p>Invariant: the certificate in use names this node's host, and was issued by a CA that this
+ * node trusts. {@link #poll} applies modified files to new connections if they keep that invariant,
+ * and closes the connections of peers whose CA was removed.
  */
 public final class PeerTls {
   private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
-  private static final long RELOAD_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final String[] PROTOCOLS = {"TLSv1.3"};
   private static final char[] NO_PASSWORD = new char[0];
 
+  /** In TLS 1.3, the cipher suite does not determine the algorithm of the certificate's key. */
+  private static final String AUTH_TYPE = "UNKNOWN";
+
+  /**
+   * For how long a failed handshake is reported if it is not tried again, as with a removed node.
+   */
+  private static final Duration FAILURE_RETENTION = Duration.ofMinutes(1);
+
   private final PeerFiles files;
-  private final AtomicLong lastCheckNanos = new AtomicLong(System.nanoTime());
-  private volatile LoadedFiles loaded;
+  private final String host;
+  private final WatchedFiles watchedFiles;
+  private final ExpiryWarning expiryWarning = new ExpiryWarning("this node's peer certificate");
 
-  /** The parsed files and their modification times. */
+  /** The latest failure of an outbound handshake, by the peer's address. A success removes it. */
+  private final Map<String, Failure> failures = new ConcurrentSkipListMap<>();
+
+  /** The peer's certificate chain for each raw socket. Guarded by itself. */
+  private final Map<Socket, X509Certificate[]> peerChains = new WeakHashMap<>();
+
+  private volatile @Nullable LoadedFiles loaded;
+
   private record LoadedFiles(
-      CertifiedKey certifiedKey, SSLContext context, List<FileTime> modifiedTimes) {}
+      CertifiedKey certifiedKey, SSLContext context, X509TrustManager trustManager) {}
 
-  private PeerTls(PeerFiles files, LoadedFiles loaded) {
+  private record Failure(String reason, long nanoTime) {}
+
+  private PeerTls(PeerFiles files, String host, AuditLog auditLog) {
     this.files = files;
-    this.loaded = loaded;
+    this.host = host;
+    this.watchedFiles =
+        new WatchedFiles(
+            List.of(files.certificate(), files.key(), files.authorities()), this::load, auditLog);
   }
 
   /**
-   * Loads the certificates and private key.
+   * Loads the certificates and private key. An expired certificate is loaded, so that it can be
+   * replaced while the node runs.
    *
+   * @param host the name or IP address at which other nodes reach this node
    * @throws IOException if a file is missing or invalid; the message identifies the file and the
    *     problem
    */
-  public static PeerTls open(PeerFiles files) throws IOException {
-    LoadedFiles initial = load(files, null);
-    if (initial.certifiedKey().expiresAt().isBefore(Instant.now())) {
-      LOG.warn("peer certificate has expired: expiredAt={}", initial.certifiedKey().expiresAt());
-    }
-    return new PeerTls(files, initial);
+  public static PeerTls open(PeerFiles files, String host, AuditLog auditLog) throws IOException {
+    PeerTls tls = new PeerTls(files, host, auditLog);
+    tls.watchedFiles.load();
+    return tls;
   }
 
-  private static LoadedFiles load(PeerFiles files, @Nullable CertifiedKey currentKey)
-      throws IOException {
-    List<FileTime> modifiedTimes = files.lastModifiedTimes();
+  /** Reloads the files if they have changed. Only one thread may call this. */
+  public void poll() {
+    watchedFiles.poll();
+    expiryWarning.logDaily(expiresAt(), Instant.now());
+  }
+
+  private Map<String, String> load() throws IOException {
+    LoadedFiles previous = loaded;
     CertifiedKey certifiedKey = CertifiedKey.read(files.certificate(), files.key());
-    certifiedKey.checkCanReplace(currentKey, Instant.now());
+    certifiedKey.checkCanReplace(previous == null ? null : previous.certifiedKey(), Instant.now());
     if (files.clientAuthorities().isPresent()) {
       SeparateAuthorities.require(files.clientAuthorities().get(), files.authorities());
     }
+    LoadedFiles next = createContext(certifiedKey);
+    verify(next, /* isFirst= */ previous == null);
+    loaded = next;
+    if (previous != null && !authorities(next).containsAll(authorities(previous))) {
+      closeUntrustedConnections(next.trustManager());
+    }
+    Map<String, String> contents = new LinkedHashMap<>(certifiedKey.describe());
+    contents.put("authorities", String.valueOf(authorities(next).size()));
+    return contents;
+  }
+
+  private static List<X509Certificate> authorities(LoadedFiles loaded) {
+    return List.of(loaded.trustManager().getAcceptedIssuers());
+  }
+
+  /** Checks the certificate as a peer with the same CAs would. */
+  private void verify(LoadedFiles next, boolean isFirst) throws IOException {
+    HostNames names = HostNames.of(next.certifiedKey().certificate());
+    if (!names.covers(host)) {
+      throw new IOException(
+          "%s is valid for %s, but the host of the setting peer is %s"
+              .formatted(files.certificate(), names.all(), host));
+    }
+    if (isFirst && !next.certifiedKey().isValidAt(Instant.now())) {
+      return;
+    }
+    X509Certificate[] chain = next.certifiedKey().certificates().toArray(new X509Certificate[0]);
+    try {
+      next.trustManager().checkServerTrusted(chain, AUTH_TYPE);
+      next.trustManager().checkClientTrusted(chain, AUTH_TYPE);
+    } catch (CertificateException e) {
+      throw new IOException(
+          "%s must be issued for servers and clients by a CA in %s: %s"
+              .formatted(files.certificate(), files.authorities(), e.getMessage()),
+          e);
+    }
+  }
+
+  private LoadedFiles createContext(CertifiedKey certifiedKey) throws IOException {
     try {
       KeyStore keyStore = emptyStore();
       keyStore.setKeyEntry(
@@ -88,10 +169,10 @@ public final class PeerTls {
       TrustManagerFactory trustManagerFactory =
           TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       trustManagerFactory.init(trustStore);
+      TrustManager[] trustManagers = trustManagerFactory.getTrustManagers();
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(
-          keyManagerFactory.getKeyManagers(), trustManagerFactory.getTrustManagers(), null);
-      return new LoadedFiles(certifiedKey, context, modifiedTimes);
+      context.init(keyManagerFactory.getKeyManagers(), trustManagers, null);
+      return new LoadedFiles(certifiedKey, context, (X509TrustManager) trustManagers[0]);
     } catch (GeneralSecurityException e) {
       throw new IOException("the node's certificates cannot be used: " + e.getMessage(), e);
     }
@@ -103,61 +184,126 @@ public final class PeerTls {
     return store;
   }
 
+  private void closeUntrustedConnections(X509TrustManager trustManager) {
+    Map<Socket, X509Certificate[]> connections;
+    synchronized (peerChains) {
+      connections = new HashMap<>(peerChains);
+    }
+    connections.forEach((socket, chain) -> closeIfUntrusted(socket, chain, trustManager));
+  }
+
+  private static void closeIfUntrusted(
+      Socket rawSocket, X509Certificate[] chain, X509TrustManager trustManager) {
+    try {
+      trustManager.checkClientTrusted(chain, AUTH_TYPE);
+    } catch (CertificateException e) {
+      Sockets.closeQuietly(rawSocket);
+    }
+  }
+
   /** Returns the expiry time of the certificate used for new connections. */
   public Instant expiresAt() {
     return current().certifiedKey().expiresAt();
   }
 
-  private SSLContext context() {
-    return current().context();
+  /** Returns why no new connection to or from this node can succeed, or empty if one can. */
+  public Optional<String> reasonUnusable() {
+    Instant now = Instant.now();
+    return current().certifiedKey().isValidAt(now)
+        ? Optional.empty()
+        : expiryWarning
+            .describe(expiresAt(), now)
+            .or(
+                () ->
+                    Optional.of("this node's peer certificate is not valid yet: check the clock"));
+  }
+
+  /** Returns what is wrong with the certificates, or soon will be. It names no files. */
+  public List<String> warnings() {
+    List<String> warnings = new ArrayList<>();
+    reasonUnusable()
+        .or(() -> expiryWarning.describe(expiresAt(), Instant.now()))
+        .ifPresent(warnings::add);
+    if (watchedFiles.isRejected()) {
+      warnings.add("this node's changed peer certificates were not loaded: see its log");
+    }
+    long now = System.nanoTime();
+    failures.values().removeIf(failure -> now - failure.nanoTime() > FAILURE_RETENTION.toNanos());
+    failures.forEach(
+        (peer, failure) ->
+            warnings.add(
+                "the TLS handshake with %s fails, so check both peer certificates: %s"
+                    .formatted(peer, failure.reason())));
+    return warnings;
   }
 
   /**
-   * Returns the current TLS material. Once per check interval, one caller reloads the files if they
-   * have changed.
+   * Records that a peer has answered. In TLS 1.3, a client's handshake ends before the server has
+   * verified its certificate.
    */
-  private LoadedFiles current() {
-    long lastCheck = lastCheckNanos.get();
-    long now = System.nanoTime();
-    if (now - lastCheck >= RELOAD_CHECK_INTERVAL_NANOS
-        && lastCheckNanos.compareAndSet(lastCheck, now)) {
-      try {
-        if (!files.lastModifiedTimes().equals(loaded.modifiedTimes())) {
-          loaded = load(files, loaded.certifiedKey());
-          LOG.info("reloaded peer certificate: file={}", files.certificate());
-        }
-      } catch (IOException e) {
-        LOG.error(
-            "failed to reload peer certificate, still using the previous one: error={}",
-            e.toString());
+  void onConnected(InetSocketAddress peer) {
+    failures.remove(describe(peer));
+  }
+
+  /** Records why a connection to a peer could not be opened, if one side rejected the other. */
+  void onConnectionFailed(InetSocketAddress peer, IOException e) {
+    if (e instanceof SSLHandshakeException && !(e.getCause() instanceof IOException)) {
+      Failure failure = new Failure(String.valueOf(e.getMessage()), System.nanoTime());
+      if (failures.put(describe(peer), failure) == null) {
+        LOG.warn("TLS handshake failed: peer={} error={}", describe(peer), failure.reason());
       }
     }
-    return loaded;
+  }
+
+  private static String describe(InetSocketAddress peer) {
+    return peer.getHostString() + ":" + peer.getPort();
+  }
+
+  private LoadedFiles current() {
+    return Objects.requireNonNull(loaded);
   }
 
   /** Performs the TLS handshake on an outbound connection and verifies the host name. */
-  SSLSocket handshakeAsClient(Socket rawSocket, String host) throws IOException {
+  SSLSocket handshakeAsClient(Socket rawSocket, String peerHost) throws IOException {
+    LoadedFiles used = current();
     SSLSocket socket =
         (SSLSocket)
-            context().getSocketFactory().createSocket(rawSocket, host, rawSocket.getPort(), true);
+            used.context()
+                .getSocketFactory()
+                .createSocket(rawSocket, peerHost, rawSocket.getPort(), true);
     SSLParameters parameters = socket.getSSLParameters();
-    parameters.setProtocols(PROTOCOLS);
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
-    socket.setSSLParameters(parameters);
-    socket.startHandshake();
-    return socket;
+    return handshake(rawSocket, socket, parameters, used);
   }
 
   /** Performs the TLS handshake on an inbound connection and requires a client certificate. */
   SSLSocket handshakeAsServer(Socket rawSocket) throws IOException {
+    LoadedFiles used = current();
     @Nullable InputStream noConsumedBytes = null;
     SSLSocket socket =
-        (SSLSocket) context().getSocketFactory().createSocket(rawSocket, noConsumedBytes, true);
+        (SSLSocket)
+            used.context().getSocketFactory().createSocket(rawSocket, noConsumedBytes, true);
     SSLParameters parameters = socket.getSSLParameters();
-    parameters.setProtocols(PROTOCOLS);
     parameters.setNeedClientAuth(true);
+    return handshake(rawSocket, socket, parameters, used);
+  }
+
+  private SSLSocket handshake(
+      Socket rawSocket, SSLSocket socket, SSLParameters parameters, LoadedFiles used)
+      throws IOException {
+    parameters.setProtocols(PROTOCOLS);
     socket.setSSLParameters(parameters);
     socket.startHandshake();
+    X509Certificate[] chain =
+        Arrays.stream(socket.getSession().getPeerCertificates())
+            .map(X509Certificate.class::cast)
+            .toArray(X509Certificate[]::new);
+    synchronized (peerChains) {
+      peerChains.put(rawSocket, chain);
+    }
+    if (!used.equals(current())) { // the files were reloaded during the handshake
+      closeIfUntrusted(rawSocket, chain, current().trustManager());
+    }
     return socket;
   }
 }

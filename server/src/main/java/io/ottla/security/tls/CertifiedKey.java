@@ -9,7 +9,9 @@ import java.security.Signature;
 import java.security.SignatureException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,15 +50,46 @@ public record CertifiedKey(List<X509Certificate> certificates, PrivateKey key) {
     return certificate().getNotAfter().toInstant();
   }
 
+  /** Returns whether a time is within the leaf certificate's period of validity. */
+  public boolean isValidAt(Instant time) {
+    return !time.isBefore(validFrom()) && !time.isAfter(expiresAt());
+  }
+
+  private Instant validFrom() {
+    return certificate().getNotBefore().toInstant();
+  }
+
+  /** Returns the subject and the expiration time, for the logs. */
+  public Map<String, String> describe() {
+    Map<String, String> fields = new LinkedHashMap<>();
+    fields.put("subject", certificate().getSubjectX500Principal().toString());
+    fields.put("expires_at", expiresAt().toString());
+    return fields;
+  }
+
   /**
-   * Checks that switching to this key would not replace a valid certificate with an expired one.
+   * Checks that this key may replace the one in use. Any key may replace one that is not valid.
    *
    * @param current the key in use, or null if there is none yet
-   * @throws IOException if this certificate has expired and the current one has not
+   * @throws IOException if this certificate is not valid now, or both begins and ends earlier than
+   *     the current one, as an old copy does
    */
   public void checkCanReplace(@Nullable CertifiedKey current, Instant now) throws IOException {
-    if (current != null && expiresAt().isBefore(now) && !current.expiresAt().isBefore(now)) {
-      throw new IOException("the certificate has expired: expiresAt=" + expiresAt());
+    if (current == null || !current.isValidAt(now)) {
+      return;
+    }
+    if (!isValidAt(now)) {
+      throw new IOException(
+          "the certificate %s: validFrom=%s expiresAt=%s"
+              .formatted(
+                  now.isAfter(expiresAt()) ? "has expired" : "is not valid yet",
+                  validFrom(),
+                  expiresAt()));
+    }
+    if (validFrom().isBefore(current.validFrom()) && expiresAt().isBefore(current.expiresAt())) {
+      throw new IOException(
+          "the certificate is older than the one in use; restart the server to use it: validFrom="
+              + validFrom());
     }
   }
 

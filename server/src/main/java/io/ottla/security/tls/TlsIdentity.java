@@ -1,11 +1,10 @@
 package io.ottla.security.tls;
 
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.security.audit.AuditLog;
 import java.io.IOException;
 import java.net.Socket;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.Principal;
 import java.security.PrivateKey;
@@ -14,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import javax.net.ssl.KeyManager;
@@ -23,21 +23,16 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The server's TLS certificate and key, and the CAs that it trusts for client certificates.
  * Thread-safe.
  *
  * <p>A background thread reloads the files when they change, which takes effect for new
- * connections. If the new files are invalid, the previous certificates remain in use.
+ * connections. If the new files are invalid or older, the previous certificates remain in use.
  */
 public final class TlsIdentity implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(TlsIdentity.class);
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
-  private static final Duration EXPIRY_WARNING_THRESHOLD = Duration.ofDays(30);
-  private static final Duration EXPIRY_WARNING_INTERVAL = Duration.ofDays(1);
   private static final String[] PROTOCOLS = {"TLSv1.3"};
 
   private final TlsFiles files;
@@ -47,11 +42,9 @@ public final class TlsIdentity implements AutoCloseable {
   private final List<WatchedFiles> watchedFiles = new ArrayList<>();
   private final RecurringTask reloadTask =
       new RecurringTask("tls-reloader", POLL_INTERVAL, this::poll);
+  private final ExpiryWarning expiryWarning = new ExpiryWarning("the certificate for clients");
 
-  /** The time of the last expiry warning. Accessed only by the reload thread. */
-  private Instant lastWarnedAt = Instant.EPOCH;
-
-  private TlsIdentity(TlsFiles files) {
+  private TlsIdentity(TlsFiles files, AuditLog auditLog) {
     this.files = files;
     try {
       context = SSLContext.getInstance("TLS");
@@ -59,11 +52,14 @@ public final class TlsIdentity implements AutoCloseable {
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException(e); // available in every JDK
     }
-    watchedFiles.add(new WatchedFiles(List.of(files.certificate(), files.key()), this::loadKey));
+    watchedFiles.add(
+        new WatchedFiles(List.of(files.certificate(), files.key()), this::loadKey, auditLog));
     files
         .clientAuthorities()
         .ifPresent(
-            file -> watchedFiles.add(new WatchedFiles(List.of(file), () -> loadAuthorities(file))));
+            file ->
+                watchedFiles.add(
+                    new WatchedFiles(List.of(file), () -> loadAuthorities(file), auditLog)));
   }
 
   /**
@@ -71,17 +67,17 @@ public final class TlsIdentity implements AutoCloseable {
    *
    * @throws IOException if a file is missing or invalid; the message gives the file and the reason
    */
-  public static TlsIdentity start(TlsFiles files) throws IOException {
-    TlsIdentity identity = load(files);
+  public static TlsIdentity start(TlsFiles files, AuditLog auditLog) throws IOException {
+    TlsIdentity identity = load(files, auditLog);
     identity.reloadTask.start(Thread.ofPlatform().daemon());
     return identity;
   }
 
   /** Like {@link #start}, but the files are reloaded only by calls to {@link #poll}. */
-  static TlsIdentity load(TlsFiles files) throws IOException {
-    TlsIdentity identity = new TlsIdentity(files);
+  static TlsIdentity load(TlsFiles files, AuditLog auditLog) throws IOException {
+    TlsIdentity identity = new TlsIdentity(files, auditLog);
     for (WatchedFiles fileSet : identity.watchedFiles) {
-      fileSet.reloadIfChanged();
+      fileSet.load();
     }
     return identity;
   }
@@ -89,32 +85,22 @@ public final class TlsIdentity implements AutoCloseable {
   /** Reloads the files that have changed. Only one thread may call this. */
   void poll() {
     watchedFiles.forEach(WatchedFiles::poll);
-    Instant now = Instant.now();
-    if (keyManager.expiresAt().isBefore(now.plus(EXPIRY_WARNING_THRESHOLD))
-        && now.isAfter(lastWarnedAt.plus(EXPIRY_WARNING_INTERVAL))) {
-      lastWarnedAt = now;
-      LOG.warn(
-          "certificate expires soon or has expired, replace it: expiresAt={}",
-          keyManager.expiresAt());
-    }
+    expiryWarning.logDaily(keyManager.expiresAt(), Instant.now());
   }
 
-  private void loadKey() throws IOException {
+  private Map<String, String> loadKey() throws IOException {
     CertifiedKey certifiedKey = CertifiedKey.read(files.certificate(), files.key());
     keyManager.replace(certifiedKey);
-    LOG.info(
-        "loaded certificate: subject={} expiresAt={}",
-        certifiedKey.certificate().getSubjectX500Principal(),
-        certifiedKey.certificate().getNotAfter().toInstant());
+    return certifiedKey.describe();
   }
 
-  private void loadAuthorities(Path file) throws IOException {
+  private Map<String, String> loadAuthorities(Path file) throws IOException {
     List<X509Certificate> certificates = Pem.readCertificates(file);
     if (files.nodeAuthorities().isPresent()) {
       SeparateAuthorities.require(file, files.nodeAuthorities().get());
     }
     authorities.replace(certificates);
-    LOG.info("loaded client CA certificates: count={}", certificates.size());
+    return Map.of("authorities", String.valueOf(certificates.size()));
   }
 
   /**
@@ -158,56 +144,6 @@ public final class TlsIdentity implements AutoCloseable {
   @Override
   public void close() {
     reloadTask.close();
-  }
-
-  /** A set of files that are reloaded together when any of them changes. Not thread-safe. */
-  private static final class WatchedFiles {
-
-    private final List<Path> files;
-    private final Loader loader;
-
-    /** The modification times of the files at the last successful load. */
-    private List<FileTime> loadedModifiedTimes = List.of();
-
-    /** The last failure that was logged; empty after a success. */
-    private String lastLoggedError = "";
-
-    /** Reads the files and applies their contents. */
-    @FunctionalInterface
-    interface Loader {
-      /** Loads the files. If one is invalid, throws without changing any state. */
-      void load() throws IOException;
-    }
-
-    WatchedFiles(List<Path> files, Loader loader) {
-      this.files = files;
-      this.loader = loader;
-    }
-
-    /** Reloads the files if they have changed. A repeated failure is logged only once. */
-    void poll() {
-      try {
-        reloadIfChanged();
-        lastLoggedError = "";
-      } catch (IOException | RuntimeException | Error e) {
-        if (!lastLoggedError.equals(e.toString())) {
-          lastLoggedError = e.toString();
-          LOG.error(
-              "failed to reload certificates, keeping the previous ones: {}", lastLoggedError);
-        }
-      }
-    }
-
-    void reloadIfChanged() throws IOException {
-      List<FileTime> modifiedTimes = new ArrayList<>();
-      for (Path file : files) {
-        modifiedTimes.add(Files.getLastModifiedTime(file));
-      }
-      if (!modifiedTimes.equals(loadedModifiedTimes)) {
-        loader.load();
-        loadedModifiedTimes = modifiedTimes;
-      }
-    }
   }
 
   /**

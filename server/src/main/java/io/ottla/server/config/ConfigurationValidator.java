@@ -99,27 +99,46 @@ final class ConfigurationValidator {
     checkRequires(configuration, Settings.PEER, Settings.JOIN, errors);
     checkRequires(configuration, Settings.JOIN, Settings.PEER, errors);
     checkRequires(configuration, Settings.PEER_TLS, Settings.PEER, errors);
+    checkRequires(configuration, Settings.PEER_LISTEN, Settings.PEER, errors);
     Optional<String> peerAddress = configuration.find(Settings.PEER);
     List<String> joinAddresses = configuration.find(Settings.JOIN).orElse(List.of());
     if (peerAddress.isEmpty() || joinAddresses.isEmpty()) {
       return;
     }
+    boolean hasListenAddress = configuration.find(Settings.PEER_LISTEN).isPresent();
+    Setting<String> listenSetting = hasListenAddress ? Settings.PEER_LISTEN : Settings.PEER;
     try {
-      joinAddresses.forEach(NodeConfig::parseAddress);
-      String host = NodeConfig.parseAddress(peerAddress.get()).getHostString();
-      if (configuration.find(Settings.PEER_TLS).isEmpty()
-          && !configuration.get(Settings.INSECURE)
-          && !InetAddress.getByName(host).isLoopbackAddress()) {
+      List<String> joinHosts = joinAddresses.stream().map(ConfigurationValidator::hostOf).toList();
+      var _ = hostOf(peerAddress.get());
+      String host = hostOf(configuration.get(listenSetting));
+      boolean isLoopback = InetAddress.getByName(host).isLoopbackAddress();
+      if (!isLoopback
+          && configuration.find(Settings.PEER_TLS).isEmpty()
+          && !configuration.get(Settings.INSECURE)) {
         errors.add(
             configuration.errorMessage(
-                Settings.PEER,
+                listenSetting,
                 host
                     + " is reachable from other machines, so "
                     + Settings.PEER_TLS.flag()
                     + " must be set (see docs/machines.md)"));
       }
+      // Debian maps a machine's own name to 127.0.1.1.
+      if (isLoopback
+          && !hasListenAddress
+          && !joinHosts.stream().allMatch(ConfigurationValidator::resolvesToLoopback)) {
+        errors.add(
+            configuration.errorMessage(
+                Settings.PEER,
+                ("%s is a loopback address on this machine, so the other nodes could not connect."
+                        + " Use an address that they reach, or add %s 0.0.0.0:%d")
+                    .formatted(
+                        host,
+                        Settings.PEER_LISTEN.flag(),
+                        NodeConfig.parseAddress(peerAddress.get()).getPort())));
+      }
     } catch (IllegalArgumentException | UnknownHostException e) {
-      errors.add(configuration.errorMessage(Settings.PEER, e.getMessage()));
+      errors.add(configuration.errorMessage(listenSetting, e.getMessage()));
     }
 
     if (joinAddresses.size() > Membership.MAX_NODES) {
@@ -128,6 +147,18 @@ final class ConfigurationValidator {
               Settings.JOIN,
               "lists %d nodes, but at most %d are supported"
                   .formatted(joinAddresses.size(), Membership.MAX_NODES)));
+    }
+  }
+
+  private static String hostOf(String address) {
+    return NodeConfig.parseAddress(address).getHostString();
+  }
+
+  private static boolean resolvesToLoopback(String host) {
+    try {
+      return InetAddress.getByName(host).isLoopbackAddress();
+    } catch (UnknownHostException e) {
+      return false; // a machine that has not started yet
     }
   }
 

@@ -232,6 +232,13 @@ public final class Settings {
           ValueType.text(),
           "The address at which other nodes reach this node, such as 10.0.0.1:9091. Enables a"
               + " multi-node deployment.");
+  public static final Setting<String> PEER_LISTEN =
+      defineOptional(
+          "peer_listen",
+          STABLE,
+          ValueType.text(),
+          "The address on which this node listens for other nodes, such as 0.0.0.0:9091. By default,"
+              + " that of peer.");
   public static final Setting<List<String>> JOIN =
       defineOptional(
           "join",

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * Readiness checks. Thread-safe.
@@ -62,7 +63,8 @@ public final class Readiness {
     List<String> reasons = new ArrayList<>();
     if (deployment.nodes().isPresent()) {
       Nodes nodes = deployment.nodes().get();
-      reasons.addAll(reasonsNotServing(nodes, optionalClusters(nodes)));
+      reasons.addAll(
+          withCertificateWarnings(reasonsNotServing(nodes, optionalClusters(nodes)), nodes));
     } else {
       reasons.addAll(damagedClusterReasons());
       deployment.onlineClusters().stream()
@@ -86,8 +88,8 @@ public final class Readiness {
 
   /**
    * Returns what is unavailable although the server may be ready: publishing to full disks, new
-   * Kafka ports and, on a node, administration, individual groups, new clusters and links to other
-   * nodes. Also lists the nodes whose clocks are wrong.
+   * Kafka ports and, on a node, administration, individual groups, new clusters, links to other
+   * nodes and their certificates. Also lists the nodes whose clocks are wrong.
    */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
@@ -122,13 +124,14 @@ public final class Readiness {
     }
     warnings.addAll(nodes.members().describeBrokenLinks());
     warnings.addAll(nodes.describeWrongClocks());
+    warnings.addAll(nodes.members().certificateWarnings());
     return warnings;
   }
 
   /**
    * Returns the reasons why this node does not provide its full redundancy: it cannot serve events,
-   * or a local replica is stopped or out of sync. The local voter counts only while there is a
-   * controller to be in sync with.
+   * its certificate has expired, or a local replica is stopped or out of sync. The local voter
+   * counts only while there is a controller to be in sync with.
    */
   public List<String> reasonsNodeNotReady() {
     if (deployment.isStopping()) {
@@ -137,7 +140,9 @@ public final class Readiness {
     List<String> reasons = new ArrayList<>();
     if (deployment.nodes().isPresent()) {
       Nodes nodes = deployment.nodes().get();
-      reasons.addAll(reasonsNotServing(nodes, /* optional= */ List.of()));
+      nodes.members().reasonCertificateUnusable().ifPresent(reasons::add);
+      reasons.addAll(
+          withCertificateWarnings(reasonsNotServing(nodes, /* optional= */ List.of()), nodes));
       if (nodes.quorum().isControllerReachable() && !nodes.quorum().isInSyncIncludingVoter()) {
         reasons.add("this node is catching up with the controller quorum");
       }
@@ -146,6 +151,13 @@ public final class Readiness {
     }
     deployment.onlineClusters().forEach(cluster -> reasons.addAll(reasonsNotInSync(cluster)));
     return reasons.stream().distinct().toList();
+  }
+
+  /** A certificate may be the cause of any other reason, and would not be suspected. */
+  private static List<String> withCertificateWarnings(List<String> reasons, Nodes nodes) {
+    return reasons.isEmpty()
+        ? reasons
+        : Stream.concat(nodes.members().certificateWarnings().stream(), reasons.stream()).toList();
   }
 
   private List<String> damagedClusterReasons() {

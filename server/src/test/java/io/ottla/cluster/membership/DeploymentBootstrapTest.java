@@ -58,6 +58,7 @@ class DeploymentBootstrapTest {
         NodeConfig config =
             new NodeConfig(
                 address,
+                address,
                 joinList,
                 Optional.empty(),
                 "http://" + address,

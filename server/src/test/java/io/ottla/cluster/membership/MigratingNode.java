@@ -56,6 +56,7 @@ final class MigratingNode {
     this.config =
         new NodeConfig(
             address,
+            address,
             joinList,
             Optional.empty(),
             "http://" + address,

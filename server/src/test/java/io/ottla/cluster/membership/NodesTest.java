@@ -113,6 +113,7 @@ class NodesTest {
     return Nodes.open(
         new NodeConfig(
             address,
+            address,
             joinList,
             Optional.empty(),
             "http://" + address,

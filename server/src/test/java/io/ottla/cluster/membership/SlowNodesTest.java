@@ -11,6 +11,7 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.remote.FaultyProxy;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.testkit.FreePorts;
@@ -68,7 +69,9 @@ class SlowNodesTest {
             new PeerFiles(
                 directory.resolve("node.pem"),
                 directory.resolve("node-key.pem"),
-                authority.certificate()));
+                authority.certificate()),
+            "127.0.0.1",
+            new AuditLog());
     ports = FreePorts.find(3);
     for (int port : ports) {
       proxies.add(new FaultyProxy(() -> new InetSocketAddress("localhost", port)));
@@ -78,6 +81,7 @@ class SlowNodesTest {
   private void start(int port) throws IOException {
     NodeConfig config =
         new NodeConfig(
+            "localhost:" + port,
             "localhost:" + port,
             proxies.stream().map(proxy -> "127.0.0.1:" + proxy.address().getPort()).toList(),
             Optional.of(tls),

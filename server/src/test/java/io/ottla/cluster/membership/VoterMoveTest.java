@@ -346,6 +346,7 @@ class VoterMoveTest {
         Nodes.open(
             new NodeConfig(
                 address,
+                address,
                 addresses.subList(0, 3),
                 Optional.empty(),
                 "http://" + address,

@@ -71,7 +71,8 @@ class ClientCertificateAuthenticationTest {
             new TlsFiles(
                 certificate,
                 certificate.resolveSibling("server-key.pem"),
-                Optional.of(trustedCaFile)));
+                Optional.of(trustedCaFile)),
+            new AuditLog());
     ClientCertificates certificates =
         new ClientCertificates(
             identity.clientAuthorities(),

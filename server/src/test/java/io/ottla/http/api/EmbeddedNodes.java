@@ -103,6 +103,7 @@ final class EmbeddedNodes implements AutoCloseable {
             Nodes.open(
                 new NodeConfig(
                     address,
+                    address,
                     joinAddresses,
                     Optional.empty(),
                     "http://127.0.0.1:" + server.port(),

@@ -53,7 +53,7 @@ class TlsTest {
     Path certsDirectory = directory.resolve("certs");
     authority = TestCertificates.copyTo(certsDirectory);
     certificate = certsDirectory.resolve("server.pem");
-    identity = TlsIdentity.start(tlsFiles());
+    identity = TlsIdentity.start(tlsFiles(), new AuditLog());
     server =
         EmbeddedDeployment.open(
             directory.resolve("data"),
@@ -184,10 +184,15 @@ class TlsTest {
     Path otherKey = certificate.resolveSibling("other-key.pem");
 
     assertThatThrownBy(
-            () -> TlsIdentity.start(new TlsFiles(certificate, otherKey, Optional.empty())))
+            () ->
+                TlsIdentity.start(
+                    new TlsFiles(certificate, otherKey, Optional.empty()), new AuditLog()))
         .hasMessageContaining("does not match the certificate of CN=server");
     Path missing = directory.resolve("missing.pem");
-    assertThatThrownBy(() -> TlsIdentity.start(new TlsFiles(missing, otherKey, Optional.empty())))
+    assertThatThrownBy(
+            () ->
+                TlsIdentity.start(
+                    new TlsFiles(missing, otherKey, Optional.empty()), new AuditLog()))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("missing.pem");
   }

@@ -236,9 +236,8 @@ class AddressLimitsTest {
   private TlsIdentity serverIdentity() throws IOException {
     return TlsIdentity.start(
         new TlsFiles(
-            directory.resolve("server.pem"),
-            directory.resolve("server-key.pem"),
-            Optional.empty()));
+            directory.resolve("server.pem"), directory.resolve("server-key.pem"), Optional.empty()),
+        new AuditLog());
   }
 
   /** Returns whether the server has closed a connection. It must not have sent anything. */

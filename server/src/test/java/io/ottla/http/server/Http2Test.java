@@ -106,7 +106,8 @@ class Http2Test {
             new TlsFiles(
                 directory.resolve("server.pem"),
                 directory.resolve("server-key.pem"),
-                Optional.empty()));
+                Optional.empty()),
+            new AuditLog());
     context = RawHttp2.trusting(authority);
   }
 

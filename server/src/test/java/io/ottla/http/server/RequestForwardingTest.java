@@ -88,7 +88,7 @@ class RequestForwardingTest {
               directory.resolve("server.pem"),
               directory.resolve("server-key.pem"),
               Optional.empty());
-      tls = Optional.of(TlsIdentity.start(files));
+      tls = Optional.of(TlsIdentity.start(files, new AuditLog()));
     }
     List<String> joinAddresses = new ArrayList<>();
     for (int port : FreePorts.find(NODE_COUNT)) {
@@ -146,6 +146,7 @@ class RequestForwardingTest {
     Path nodeDirectory = Files.createDirectory(directory.resolve(address.replace(':', '-')));
     return Nodes.open(
         new NodeConfig(
+            address,
             address,
             joinAddresses,
             Optional.empty(),

@@ -81,7 +81,8 @@ class KafkaAuthenticationTest {
     identity =
         TlsIdentity.start(
             new TlsFiles(
-                certificate, certificate.resolveSibling("server-key.pem"), Optional.of(trusted)));
+                certificate, certificate.resolveSibling("server-key.pem"), Optional.of(trusted)),
+            new AuditLog());
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());
     createToken("first");

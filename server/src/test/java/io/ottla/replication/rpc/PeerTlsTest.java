@@ -5,6 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.result.PageRequest;
+import io.ottla.security.audit.AuditEntry;
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.audit.AuditLog;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.testkit.HangTimeout;
@@ -14,13 +18,14 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.awaitility.Awaitility;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,7 +46,10 @@ class PeerTlsTest {
 
   @TempDir Path directory;
   private PeerFiles serverFiles;
+  private final AuditLog auditLog = new AuditLog();
+  private PeerTls serverTls;
   private PeerServer server;
+  private int modifications;
 
   @BeforeAll
   static void createCertificates() throws IOException {
@@ -50,8 +58,18 @@ class PeerTlsTest {
     TestCertificates.issue(authority, "client", List.of("10.0.0.7"));
     clientFiles = peerFiles(certificateDirectory, "client", authority);
     Path otherCaDirectory = certificateDirectory.resolve("elsewhere");
-    TestCertificates.createAuthority(otherCaDirectory);
-    untrustedFiles = peerFiles(otherCaDirectory, "ca", authority);
+    CertificateAuthority other = TestCertificates.createAuthority(otherCaDirectory);
+    TestCertificates.issue(other, "client", List.of("10.0.0.7"));
+    TestCertificates.issue(other, "server", List.of("127.0.0.1"));
+    Path both =
+        Files.writeString(
+            otherCaDirectory.resolve("both.pem"),
+            Files.readString(authority.certificate()) + Files.readString(other.certificate()));
+    untrustedFiles =
+        new PeerFiles(
+            otherCaDirectory.resolve("client.pem"),
+            otherCaDirectory.resolve("client-key.pem"),
+            both);
   }
 
   /**
@@ -75,8 +93,9 @@ class PeerTlsTest {
             Files.copy(certificateDirectory.resolve("server.pem"), directory.resolve("own.pem")),
             Files.copy(
                 certificateDirectory.resolve("server-key.pem"), directory.resolve("own-key.pem")),
-            clientFiles.authorities());
-    server = PeerServer.start(ephemeralAddress(), Optional.of(PeerTls.open(serverFiles)));
+            Files.copy(clientFiles.authorities(), directory.resolve("ca.pem")));
+    serverTls = PeerTls.open(serverFiles, "127.0.0.1", auditLog);
+    server = PeerServer.start(ephemeralAddress(), Optional.of(serverTls));
     server.register("echo", new EchoService());
   }
 
@@ -97,6 +116,10 @@ class PeerTlsTest {
     }
   }
 
+  private static PeerTls openClient(PeerFiles files) throws IOException {
+    return PeerTls.open(files, "10.0.0.7", new AuditLog());
+  }
+
   private void call(PeerTls clientTls) throws IOException {
     try (PeerConnection connection =
         PeerConnection.open(server.address(), Optional.of(clientTls), "echo", TIMEOUT)) {
@@ -107,19 +130,19 @@ class PeerTlsTest {
 
   @Test
   void acceptsOnlyPeersSignedByTrustedAuthority() throws Exception {
-    call(PeerTls.open(clientFiles));
+    call(openClient(clientFiles));
 
-    PeerTls untrustedTls = PeerTls.open(untrustedFiles);
+    PeerTls untrustedTls = openClient(untrustedFiles);
     assertThatThrownBy(() -> call(untrustedTls)).isInstanceOf(IOException.class);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void peerConnectsWhileTheOldestUnfinishedHandshakesAreEvicted(boolean hasTls) throws Exception {
-    Optional<PeerTls> serverTls = Optional.of(PeerTls.open(serverFiles)).filter(_ -> hasTls);
-    Optional<PeerTls> clientTls = Optional.of(PeerTls.open(clientFiles)).filter(_ -> hasTls);
+    Optional<PeerTls> attackedTls = Optional.of(serverTls).filter(_ -> hasTls);
+    Optional<PeerTls> clientTls = Optional.of(openClient(clientFiles)).filter(_ -> hasTls);
     List<Socket> hostile = new ArrayList<>();
-    try (PeerServer attacked = PeerServer.start(ephemeralAddress(), serverTls, 4)) {
+    try (PeerServer attacked = PeerServer.start(ephemeralAddress(), attackedTls, 4)) {
       attacked.register("echo", new EchoService());
       for (int i = 0; i < 20; i++) {
         hostile.add(new Socket(attacked.address().getAddress(), attacked.address().getPort()));
@@ -143,7 +166,7 @@ class PeerTlsTest {
 
   @Test
   void rejectsServerCertificateForAnotherAddress() throws Exception {
-    PeerTls clientTls = PeerTls.open(clientFiles);
+    PeerTls clientTls = openClient(clientFiles);
     try (PeerServer impostor = PeerServer.start(ephemeralAddress(), Optional.of(clientTls))) {
       assertThatThrownBy(
               () ->
@@ -184,41 +207,97 @@ class PeerTlsTest {
     return Files.readString(output, ISO_8859_1);
   }
 
-  /**
-   * Detects the reload by installing the client's certificate, which is not valid for the server's
-   * address.
-   */
   @Test
-  @Tag("merge")
-  void reloadsCertificateForNewConnectionsAndIgnoresMalformedFile() throws Exception {
-    PeerTls clientTls = PeerTls.open(clientFiles);
+  void keepsItsCertificateIfPeersWouldRejectTheNewOne() throws Exception {
+    PeerTls clientTls = openClient(clientFiles);
+
+    for (String name : List.of("elsewhere/server", "client", "shop")) {
+      installCertificate(name);
+
+      call(clientTls);
+      assertThat(serverTls.warnings()).singleElement().asString().contains("were not loaded");
+      assertThatThrownBy(() -> PeerTls.open(serverFiles, "127.0.0.1", auditLog))
+          .hasMessageContaining("own.pem");
+    }
+    install(serverFiles.certificate(), "half a certif");
+    serverTls.poll();
     call(clientTls);
 
-    replaceServerCertificate(clientFiles.certificate(), clientFiles.key());
-    Awaitility.await()
-        .untilAsserted(() -> assertThatThrownBy(() -> call(clientTls)).hasMessageContaining("127"));
-
-    replaceServerCertificate(
-        certificateDirectory.resolve("server.pem"), certificateDirectory.resolve("server-key.pem"));
-    Awaitility.await().ignoreExceptions().untilAsserted(() -> call(clientTls));
-
-    Files.writeString(serverFiles.certificate(), "half a certif");
-    Awaitility.await()
-        .pollInterval(Duration.ofMillis(250))
-        .during(Duration.ofMillis(1_500))
-        .untilAsserted(() -> call(clientTls));
+    installCertificate("server");
+    assertThat(serverTls.warnings()).isEmpty();
+    assertThat(auditLog.newest(EnumSet.allOf(AuditOutcome.class), PageRequest.first(10)).items())
+        .extracting(AuditEntry::error)
+        .containsExactly("", "invalid_file", "invalid_file", "invalid_file", "invalid_file");
   }
 
-  private void replaceServerCertificate(Path certificate, Path key) throws IOException {
-    Files.copy(key, serverFiles.key(), StandardCopyOption.REPLACE_EXISTING);
-    Files.copy(certificate, serverFiles.certificate(), StandardCopyOption.REPLACE_EXISTING);
+  @Test
+  void replacingTheCaClosesOnlyTheConnectionsThatDependOnTheOldOne() throws Exception {
+    Frame request = Frame.of(7, new byte[1]);
+    install(serverFiles.authorities(), Files.readString(untrustedFiles.authorities()));
+    serverTls.poll();
+    PeerTls oldClient =
+        openClient(
+            new PeerFiles(
+                clientFiles.certificate(), clientFiles.key(), untrustedFiles.authorities()));
+    try (PeerConnection oldConnection =
+            PeerConnection.open(server.address(), Optional.of(oldClient), "echo", TIMEOUT);
+        PeerConnection newConnection =
+            PeerConnection.open(
+                server.address(), Optional.of(openClient(untrustedFiles)), "echo", TIMEOUT)) {
+      installCertificate("elsewhere/server");
+      oldConnection.call(request, TIMEOUT);
+
+      install(
+          serverFiles.authorities(),
+          Files.readString(certificateDirectory.resolve("elsewhere/ca.pem")));
+      serverTls.poll();
+
+      assertThat(serverTls.warnings()).isEmpty();
+      assertThatThrownBy(() -> oldConnection.call(request, TIMEOUT))
+          .isInstanceOf(IOException.class);
+      assertThat(newConnection.call(request, TIMEOUT).body()).isEqualTo(request.body());
+      assertThatThrownBy(() -> call(oldClient)).isInstanceOf(IOException.class);
+    }
+  }
+
+  @Test
+  void reportsFailingHandshakesUntilOneSucceeds() throws Exception {
+    Path authorities = Files.copy(clientFiles.authorities(), directory.resolve("client-ca.pem"));
+    PeerTls clientTls =
+        openClient(new PeerFiles(clientFiles.certificate(), clientFiles.key(), authorities));
+    install(serverFiles.authorities(), Files.readString(untrustedFiles.authorities()));
+    installCertificate("elsewhere/server");
+
+    assertThatThrownBy(() -> call(clientTls)).isInstanceOf(IOException.class);
+    assertThat(clientTls.warnings())
+        .singleElement()
+        .asString()
+        .contains("handshake with 127.0.0.1:" + server.address().getPort());
+
+    install(authorities, Files.readString(untrustedFiles.authorities()));
+    clientTls.poll();
+    call(clientTls);
+    assertThat(clientTls.warnings()).isEmpty();
+  }
+
+  private void installCertificate(String name) throws IOException {
+    install(serverFiles.key(), Files.readString(certificateDirectory.resolve(name + "-key.pem")));
+    install(
+        serverFiles.certificate(), Files.readString(certificateDirectory.resolve(name + ".pem")));
+    serverTls.poll();
+  }
+
+  /** Sets a distinct modification time, because that of the file system may be coarse. */
+  private void install(Path file, String contents) throws IOException {
+    Files.writeString(file, contents);
+    Files.setLastModifiedTime(file, FileTime.from(++modifications, TimeUnit.DAYS));
   }
 
   /** Accumulators write on virtual threads, while a platform thread is blocked in a read. */
   @Test
   void asyncConnectionWritesWhileItsReaderWaits() throws Exception {
     try (PeerClient client =
-            new PeerClient(server::address, Optional.of(PeerTls.open(clientFiles)), "echo");
+            new PeerClient(server::address, Optional.of(openClient(clientFiles)), "echo");
         AsyncConnection connection = new AsyncConnection(client, Thread::new)) {
       for (byte number = 0; number < 10; number++) {
         Frame request = Frame.of(7, new byte[] {number});

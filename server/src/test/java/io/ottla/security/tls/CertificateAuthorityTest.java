@@ -112,6 +112,28 @@ class CertificateAuthorityTest {
     shortLived.checkCanReplace(longLived, Instant.now());
     longLived.checkCanReplace(shortLived, later);
     shortLived.checkCanReplace(null, later);
+    assertThatThrownBy(
+            () -> shortLived.checkCanReplace(longLived, Instant.now().minusSeconds(1_800)))
+        .hasMessageContaining("not valid yet");
+  }
+
+  @Test
+  void oldCopyDoesNotReplaceTheRenewedCertificate() throws Exception {
+    TestCertificates.copyTo(directory);
+    CertifiedKey old =
+        CertifiedKey.read(directory.resolve("server.pem"), directory.resolve("server-key.pem"));
+    Path certificate = directory.resolve("renewed.pem");
+    Path key = directory.resolve("renewed-key.pem");
+    String request =
+        "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=new -days 900";
+    assertThat(
+            openssl(request.split(" "), "-out", certificate.toString(), "-keyout", key.toString()))
+        .startsWith("0 ");
+    CertifiedKey renewed = CertifiedKey.read(certificate, key);
+
+    renewed.checkCanReplace(old, Instant.now());
+    assertThatThrownBy(() -> old.checkCanReplace(renewed, Instant.now()))
+        .hasMessageContaining("older than the one in use");
   }
 
   @ParameterizedTest

@@ -55,6 +55,10 @@ public final class TestCertificates {
   private static final String CLIENT_AUTH = "06082b06010505070302";
 
   private static final Duration VALIDITY = Duration.ofDays(825);
+
+  /** The same for all certificates, so that each may replace any other. */
+  private static final Instant ISSUED_AT = Instant.now();
+
   private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
   private static final AtomicLong SERIAL_NUMBERS = new AtomicLong();
@@ -140,7 +144,6 @@ public final class TestCertificates {
       X500Principal subject,
       PublicKey subjectKey,
       byte[]... extensions) {
-    Instant now = Instant.now();
     byte[] content =
         der(
             SEQUENCE,
@@ -148,7 +151,10 @@ public final class TestCertificates {
             der(INTEGER, BigInteger.valueOf(SERIAL_NUMBERS.incrementAndGet()).toByteArray()),
             hex(ECDSA_WITH_SHA256),
             issuer.getEncoded(),
-            der(SEQUENCE, time(now.minus(Duration.ofHours(1))), time(now.plus(VALIDITY))),
+            der(
+                SEQUENCE,
+                time(ISSUED_AT.minus(Duration.ofHours(1))),
+                time(ISSUED_AT.plus(VALIDITY))),
             subject.getEncoded(),
             subjectKey.getEncoded(),
             der(EXTENSIONS, der(SEQUENCE, extensions)));

@@ -2,6 +2,7 @@ package io.ottla.security.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.security.audit.AuditLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ class TlsIdentityTest {
     Path certificate = directory.resolve("server.pem");
     Path key = directory.resolve("server-key.pem");
     try (TlsIdentity identity =
-        TlsIdentity.load(new TlsFiles(certificate, key, Optional.empty()))) {
+        TlsIdentity.load(new TlsFiles(certificate, key, Optional.empty()), new AuditLog())) {
       HostNames original = identity.names();
 
       overwrite(certificate, "no certificate");

@@ -309,6 +309,25 @@ class ConfigurationTest {
   }
 
   @Test
+  void nodeMustNotListenOnLoopbackUnaskedIfOtherNodesAreElsewhere() throws Exception {
+    String peers = "127.0.1.1:9091,10.0.0.2:9091,10.0.0.3:9091";
+
+    assertRejected("--peer", "127.0.1.1:9091", "--join", peers, "--peer-tls", "d")
+        .hasMessageContaining("add --peer-listen 0.0.0.0:9091");
+    assertRejected("--peer", "127.0.1.1:9091", "--join", peers, "--peer-listen", "0.0.0.0:9091")
+        .hasMessageContaining("--peer-tls must be set");
+    assertRejected("--peer-listen", "0.0.0.0:9091").hasMessageContaining("requires peer");
+    assertThat(
+            TestConfigurations.of(
+                    "--peer=127.0.1.1:9091",
+                    "--join=" + peers,
+                    "--peer-listen=0.0.0.0:9091",
+                    "--peer-tls=d")
+                .get(Settings.PEER_LISTEN))
+        .isEqualTo("0.0.0.0:9091");
+  }
+
+  @Test
   void eachAdvertisedAddressMustIdentifyOneBroker() {
     String localAddress = "127.0.0.1:9091";
 
