@@ -7,7 +7,7 @@ services:
   certs:
     image: ottla
     pull_policy: never
-    command: certs --dir /var/lib/ottla-certs --host ${PUBLIC_HOST:-localhost} --host localhost --host ottla
+    command: certs --create-ca --dir /var/lib/ottla-certs --host ${PUBLIC_HOST:-localhost} --host localhost --host ottla
     volumes: ["certs:/var/lib/ottla-certs"]
 
   ottla:
