@@ -4,12 +4,12 @@ import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.NodeAddress;
+import io.ottla.platform.time.ClockReading;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
-import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.TopicPartition;
@@ -52,6 +52,7 @@ final class CatalogRows {
         partitions.add(partitionRow(members, topic, partition));
       }
     }
+    long wallOffsetMs = wallOffsetMs(cluster.clock().now());
     List<ConsumerGroupRow> groupRows = new ArrayList<>();
     List<OffsetCommitmentRow> commits = new ArrayList<>();
     for (ClusterDataGroup dataGroup : members.dataGroups()) {
@@ -66,6 +67,7 @@ final class CatalogRows {
             new LeaderOffsets(
                 cluster, leaderGroup -> leaderGroup.localLeader().map(LeaderReplica::reader)),
             group,
+            wallOffsetMs,
             groupRows,
             commits);
       }
@@ -89,6 +91,11 @@ final class CatalogRows {
             .toList(),
         groupRows,
         commits);
+  }
+
+  /** Returns what converts a guarded time, in whole seconds, so that drift changes no row. */
+  private static long wallOffsetMs(ClockReading now) {
+    return 1_000 * Math.round(now.toWallMs(0) / 1_000.0);
   }
 
   private static Optional<GroupView> groupsFromAnyReplica(ClusterDataGroup group) {
@@ -154,13 +161,14 @@ final class CatalogRows {
       ClusterView view,
       LogBounds bounds,
       Group group,
+      long wallOffsetMs,
       List<ConsumerGroupRow> rows,
       List<OffsetCommitmentRow> commits) {
     Map<TopicPartition, String> owners = new TreeMap<>();
     for (Member member : group.members().values()) {
       member.owned().keySet().forEach(partition -> owners.put(partition, member.id()));
     }
-    long createdAtMs = group.header().map(GroupHeader::createdAtMs).orElse(0L);
+    long createdAtMs = group.header().map(header -> header.createdAtMs() + wallOffsetMs).orElse(0L);
     var partitions = new TreeSet<>(owners.keySet());
     partitions.addAll(group.offsets().keySet());
     for (TopicPartition partition : partitions) {
@@ -189,7 +197,7 @@ final class CatalogRows {
                       partition.partition(),
                       offset.orElseThrow(),
                       committed.metadata(),
-                      committed.committedAtMs())));
+                      committed.committedAtMs() + wallOffsetMs)));
     }
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static io.ottla.http.api.TieredTopic.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
@@ -21,7 +22,10 @@ import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -89,6 +93,7 @@ class WrongClockTest {
       assertThat(finish(server.api())).containsExactly("leased");
       assertJobsRunAtTheirTime(server.api());
       assertTimesAreTrue(server.api(), "before-restart");
+      assertCommitTimesAreTrue(server.api(), "before-restart");
     }
     try (var server = open(machine, settings())) {
       eventually(() -> server.api().get("/queue/q").ok(200));
@@ -285,6 +290,29 @@ class WrongClockTest {
     }
   }
 
+  private void assertCommitTimesAreTrue(Api api, String topic) {
+    JsonNode consumer = api.get("/events?topic=" + topic).ok(200).get("consumer_id");
+    post(api, "/offset", "{'consumer_id':%s}".formatted(consumer)).ok(200);
+
+    assertIsNow(
+        await()
+            .ignoreException(SQLException.class) // its tables may not exist yet
+            .until(this::commitTimeInCatalog, Optional::isPresent)
+            .orElseThrow());
+  }
+
+  private Optional<Instant> commitTimeInCatalog() throws SQLException {
+    Path catalog = directory.resolve("c/broker-1/catalog.db");
+    if (!Files.exists(catalog)) {
+      return Optional.empty();
+    }
+    try (var connection = DriverManager.getConnection("jdbc:sqlite:" + catalog);
+        var statement = connection.createStatement();
+        var rows = statement.executeQuery("SELECT created_at FROM offset_commitments")) {
+      return rows.next() ? Optional.of(Instant.parse(rows.getString(1))) : Optional.empty();
+    }
+  }
+
   private void assertIsNow(JsonNode response, String field) {
     assertIsNow(Instant.parse(response.findValue(field).asString()));
   }
@@ -329,7 +357,7 @@ class WrongClockTest {
         100,
         50,
         EmbeddedDeployment.RETENTION_INTERVAL,
-        EmbeddedDeployment.CATALOG_INTERVAL);
+        /* catalogInterval= */ Duration.ofSeconds(1));
   }
 
   private static void createQueue(Api api) {

@@ -13,7 +13,7 @@ import java.util.Map;
  *     committed them; if so, they are returned unchanged to Kafka clients, which validate them
  *     against the log themselves
  * @param metadata an opaque string from the client; empty if there is none
- * @param committedAtMs the commit time, in milliseconds since the epoch
+ * @param committedAtMs the commit time by the guarded clock, in milliseconds
  * @param unknownFields fields written by a newer version, preserved as JSON text by field name
  */
 public record CommittedOffset(

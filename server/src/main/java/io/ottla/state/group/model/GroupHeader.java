@@ -11,8 +11,8 @@ import java.util.UUID;
  *
  * @param protocol the group protocol in use
  * @param generation incremented for each new assignment, the first of which is 1; never decreases
- * @param createdAtMs the creation time in milliseconds since the epoch, which distinguishes the
- *     group from a recreated one with the same name
+ * @param createdAtMs the creation time in milliseconds by the guarded clock, which distinguishes
+ *     the group from a recreated one with the same name
  * @param emptySinceMs when the group was first found without members; 0 if it has members or has
  *     not been checked yet
  * @param topics the resolved topics that members have subscribed to, by id

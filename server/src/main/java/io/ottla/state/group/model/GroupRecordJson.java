@@ -26,18 +26,22 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * <pre>{@code
  * {"type":"group","group":"g1"}
- *   {"version":1,"protocol":"ottla","generation":3,"created_at":<ms>,["empty_since":<ms>,]
+ *   {"version":1,"protocol":"ottla","generation":3,"created_guarded_ms":<ms>,
+ *    ["empty_guarded_ms":<ms>,]
  *    "topics":[{"topic":"liked","topic_id":"<uuid>","partitions":3,"first_partitions":3}],
  *    "owner":"token:app","metadata":""}
  * {"type":"member","group":"g1","member_id":"7"}
  *   {"version":1,"protocol":"ottla","topics":["liked"],"from":"earliest"|"latest"|<ms>,
- *    "session_timeout_ms":45000,"auto_commit":true,"active":true,"since":<ms>,
+ *    "session_timeout_ms":45000,"auto_commit":true,"active":true,"since_guarded_ms":<ms>,
  *    "assignment":[{"topic":"liked","topic_id":"<uuid>","partition":0,"epoch":3,
  *                   "revoking":false}],"metadata":""}
  * {"type":"offset","group":"g1","topic":"liked","topic_id":"<uuid>","partition":0}
- *   {"version":1,"offset":18,"leader_epoch":-1,"metadata":"","committed_at":<ms>
+ *   {"version":1,"offset":18,"leader_epoch":-1,"metadata":"","committed_guarded_ms":<ms>
  *    [,"unfit":true]}
  * }</pre>
+ *
+ * <p>The fields {@code *_guarded_ms} are readings of the guarded clock, from which ages are
+ * computed, and not Unix times. The time of a change is the timestamp of its record.
  *
  * <p>Unknown fields in a value are preserved and written back. A record of an unknown type decodes
  * to {@link GroupRecord.Unknown}. A higher version is rejected, because the meaning of its fields
@@ -52,8 +56,8 @@ public final class GroupRecordJson {
           "version",
           "protocol",
           "generation",
-          "created_at",
-          "empty_since",
+          "created_guarded_ms",
+          "empty_guarded_ms",
           "topics",
           "owner",
           "metadata");
@@ -67,11 +71,11 @@ public final class GroupRecordJson {
           "filter",
           "auto_commit",
           "active",
-          "since",
+          "since_guarded_ms",
           "assignment",
           "metadata");
   private static final Set<String> OFFSET_FIELDS =
-      Set.of("version", "offset", "leader_epoch", "metadata", "committed_at", "unfit");
+      Set.of("version", "offset", "leader_epoch", "metadata", "committed_guarded_ms", "unfit");
 
   private GroupRecordJson() {}
 
@@ -176,9 +180,9 @@ public final class GroupRecordJson {
     ObjectNode node = JSON.createObjectNode().put("version", VERSION);
     node.put("protocol", header.protocol())
         .put("generation", header.generation())
-        .put("created_at", header.createdAtMs());
+        .put("created_guarded_ms", header.createdAtMs());
     if (header.emptySinceMs() != 0) {
-      node.put("empty_since", header.emptySinceMs());
+      node.put("empty_guarded_ms", header.emptySinceMs());
     }
     ArrayNode topics = node.putArray("topics");
     for (GroupTopic topic : header.topics().values()) {
@@ -215,8 +219,8 @@ public final class GroupRecordJson {
     return new GroupHeader(
         internedString(node.required("protocol")),
         node.required("generation").intValue(),
-        node.required("created_at").longValue(),
-        node.path("empty_since").longValue(0),
+        node.required("created_guarded_ms").longValue(),
+        node.path("empty_guarded_ms").longValue(0),
         topics,
         node.required("metadata").stringValue(),
         unknownFields(node, GROUP_FIELDS),
@@ -237,7 +241,7 @@ public final class GroupRecordJson {
     node.put("session_timeout_ms", subscription.sessionTimeoutMs())
         .put("auto_commit", subscription.autoCommit())
         .put("active", member.active())
-        .put("since", member.sinceMs());
+        .put("since_guarded_ms", member.sinceMs());
     subscription.filter().ifPresent(filter -> node.put("filter", filter));
     ArrayNode assignment = node.putArray("assignment");
     member
@@ -276,7 +280,7 @@ public final class GroupRecordJson {
         internedString(node.required("protocol")),
         subscription,
         node.required("active").booleanValue(),
-        node.required("since").longValue(),
+        node.required("since_guarded_ms").longValue(),
         owned,
         node.required("metadata").stringValue(),
         unknownFields(node, MEMBER_FIELDS));
@@ -303,7 +307,7 @@ public final class GroupRecordJson {
     node.put("offset", offset.offset())
         .put("leader_epoch", offset.leaderEpoch())
         .put("metadata", offset.metadata())
-        .put("committed_at", offset.committedAtMs());
+        .put("committed_guarded_ms", offset.committedAtMs());
     if (offset.isDivergent()) {
       node.put("unfit", true);
     }
@@ -317,7 +321,7 @@ public final class GroupRecordJson {
         node.required("leader_epoch").intValue(),
         node.path("unfit").asBoolean(false),
         node.required("metadata").stringValue(),
-        node.required("committed_at").longValue(),
+        node.required("committed_guarded_ms").longValue(),
         unknownFields(node, OFFSET_FIELDS));
   }
 

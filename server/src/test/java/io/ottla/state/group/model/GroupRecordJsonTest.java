@@ -32,7 +32,7 @@ class GroupRecordJsonTest {
     assertThat(text(GroupRecordJson.value(commit).orElseThrow()))
         .isEqualTo(
             "{\"version\":1,\"offset\":18,\"leader_epoch\":-1,\"metadata\":\"note\","
-                + "\"committed_at\":5}");
+                + "\"committed_guarded_ms\":5}");
   }
 
   @Test
@@ -59,7 +59,7 @@ class GroupRecordJsonTest {
     ByteBuffer key = json("{\"type\":\"group\",\"group\":\"g1\"}");
     ByteBuffer value =
         json(
-            "{\"version\":1,\"protocol\":\"ottla\",\"generation\":3,\"created_at\":9,"
+            "{\"version\":1,\"protocol\":\"ottla\",\"generation\":3,\"created_guarded_ms\":9,"
                 + "\"topics\":[],\"owner\":\"anonymous\",\"metadata\":\"\",\"rack\":{\"a\":[1,2]}}");
 
     GroupRecord record = GroupRecordJson.decode(key, value);
