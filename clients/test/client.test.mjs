@@ -164,7 +164,7 @@ test('the Node client', async (suite) => {
   });
 
   await it('preserves order despite lost responses and a killed server', async ({ ottla, topic, proxy }) => {
-    const faults = [proxy.dropResponse(/"value":100,/), proxy.dropResponse(/"value":900,/, server.kill).then(server.start)];
+    const faults = [proxy.dropResponse(/"value":100\b/), proxy.dropResponse(/"value":900\b/, server.kill).then(server.start)];
     const consumed = consumeUpTo(1999, ottla, topic);
     const producer = ottla.producer(topic, { batchBytes: 4000 });
     const receipts = Promise.all(range(2000).map((value) => producer.send({ key: 'k', value })));

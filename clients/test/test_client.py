@@ -298,8 +298,8 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(len(self.stored(partitions=1)), 300)
 
     def test_preserves_order_despite_lost_responses_and_a_killed_server(self):
-        self.drop_response('"value":100,')
-        self.drop_response('"value":900,', lambda: (server.kill(), self.threads.submit(server.start)))
+        self.drop_response(r'"value":100\b')
+        self.drop_response(r'"value":900\b', lambda: (server.kill(), self.threads.submit(server.start)))
         consumed = self.threads.submit(self.consume_up_to, 1999, ottla=self.direct)
         streamed = self.threads.submit(lambda: [event.value for event in islice(self.direct.stream(self.topic), 2000)])
         with self.ottla.producer(self.topic, batch_bytes=4000, buffer_bytes=20000) as producer:
