@@ -56,6 +56,7 @@ class ForkedJvmTest {
       for (int i = 0; i < 100; i++) {
         unused = unclosed.send(ProducerRecord.ofJson("t", "k", "1"));
       }
+      System.exit(0); // the buffered records would keep the JVM alive
     }
   }
 

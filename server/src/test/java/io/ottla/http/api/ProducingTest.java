@@ -343,8 +343,11 @@ class ProducingTest {
 
     assertThat(tooLarge.get("line").asInt()).isEqualTo(2);
     assertThat(tooLarge.get("count").asInt()).isEqualTo(1);
-    assertThat(tooLarge.get("may_be_appended").asBoolean(true)).isFalse();
+    assertThat(tooLarge.get("may_be_appended").asBoolean(false))
+        .as("after the first line")
+        .isTrue();
     assertThat(keyless.get("line").asInt()).isEqualTo(1);
+    assertThat(keyless.get("may_be_appended").asBoolean(true)).isFalse();
   }
 
   @Test

@@ -131,8 +131,8 @@ class EventJsonTest {
     assertThat(out.toString())
         .isEqualTo(
             "{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":false,\"events\":[{\"partition\":1,\"offset\":18},"
-                + "{\"error\":{\"code\":\"not_committed\",\"retriable\":true,\"may_be_appended\":true}},"
-                + "{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}}]}");
+                + "{\"error\":{\"status\":503,\"code\":\"not_committed\",\"retriable\":true,\"may_be_appended\":true}},"
+                + "{\"error\":{\"status\":503,\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}}]}");
   }
 
   @Test
@@ -159,7 +159,7 @@ class EventJsonTest {
         .isEqualTo(
             "{\"topic\":\"t\",\"cluster\":\"c1\",\"committed\":false,\"count\":3,\"partitions\":{"
                 + "\"0\":{\"first_offset\":7,\"last_offset\":7,\"count\":1},"
-                + "\"2\":{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}},"
+                + "\"2\":{\"error\":{\"status\":503,\"code\":\"no_leader\",\"retriable\":true,\"may_be_appended\":false}},"
                 + "\"10\":{\"first_offset\":18,\"last_offset\":19,\"count\":2}}}");
     assertThat(complete.toString()).contains("\"committed\":true,\"count\":1,");
   }

@@ -140,7 +140,8 @@ class ApiConventionsTest {
   }
 
   private static boolean isPagedCorrectly(ApiDescription api, Operation operation) {
-    if (operation.id().matches("read|takeEvents")) {
+    // Their cursors are positions in a log, and not in a list.
+    if (operation.id().matches("read|seek|takeEvents")) {
       return true;
     }
     Map<String, JsonNode> inputs = inputsOf(api, operation);
