@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.FreePorts;
@@ -39,6 +40,8 @@ class QuorumRecoveryTest {
     addresses = FreePorts.find(4).stream().map(port -> "127.0.0.1:" + port).sorted().toList();
     start(1, 2, 3, 4);
     awaitInSync();
+    // A node that alone has applied this change of the layout would stay fenced after a recovery.
+    eventually(() -> view(4).topology().featureLevel() != FeatureLevel.UNSET);
     setTokens(4, "initial");
     awaitTokens("initial");
   }
@@ -56,7 +59,7 @@ class QuorumRecoveryTest {
     assertThatThrownBy(() -> recovery(4).execute(Set.of())).hasMessageContaining("quorum works");
     stop(1, 2);
     awaitMembership();
-    // Until now, the controller could commit entries of its own, such as the initial feature level.
+    // Until now, the controller could commit entries of its own.
     eventually(() -> view(4).appliedIndex() == view(3).appliedIndex());
     long oldIndex = view(4).appliedIndex();
     assertThat(recovery(4).plan(Set.of()).lost()).containsExactly(1, 2);
