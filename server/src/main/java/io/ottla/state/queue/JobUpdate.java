@@ -14,8 +14,8 @@ import java.util.Optional;
  *   <li>A cancelled job is never delivered, and a rescheduled one not before its new due time. What
  *       records this is never evicted, so a change that needs memory can be rejected instead.
  *   <li>A job in flight is not changed, because its worker cannot be stopped.
- *   <li>A rescheduled job keeps its delivery count, and its place in the order of its partition or
- *       key.
+ *   <li>A rescheduled job keeps its delivery count, its need for isolation, and its place in the
+ *       order of its partition or key.
  * </ul>
  */
 final class JobUpdate {
@@ -90,8 +90,10 @@ final class JobUpdate {
       state.expedited.remove(job.first(), job.end());
       state.expedited.add(DeliveryRange.unleased(job.first(), job.end(), 0, untilMs));
     }
+    ExpiredLease expired = mayHaveCrashedItsWorker() ? ExpiredLease.REVOKED : ExpiredLease.NONE;
     var updated =
-        new DeliveryRange(job.first(), job.end(), job.deliveries(), dueMs, 0, job.reason());
+        new DeliveryRange(
+            job.first(), job.end(), job.deliveries(), dueMs, 0, job.reason(), expired);
     if (jobState == JobState.UNSCANNED) {
       state.rescheduled.add(updated);
     } else {
@@ -103,5 +105,11 @@ final class JobUpdate {
       }
     }
     state.history.add(JobHistory.Type.RESCHEDULED, job, view.nowMs, "");
+  }
+
+  private boolean mayHaveCrashedItsWorker() {
+    return job.lease() != 0
+        || job.expiredLease().id() != 0
+        || state.suspects.overlaps(job.first(), job.end());
   }
 }

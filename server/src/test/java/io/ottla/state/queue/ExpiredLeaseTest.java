@@ -1,8 +1,10 @@
 package io.ottla.state.queue;
 
 import static io.ottla.state.queue.QueueCommand.AckType.ACCEPT;
+import static io.ottla.state.queue.QueueCommand.AckType.POSTPONE;
 import static io.ottla.state.queue.QueueCommand.AckType.RELEASE;
 import static io.ottla.state.queue.QueueCommand.AckType.RENEW;
+import static io.ottla.state.queue.QueueCommand.AckType.RETURN;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -17,6 +19,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what becomes of events whose worker has crashed or was unreachable. */
@@ -111,6 +114,42 @@ class ExpiredLeaseTest {
     assertThat(takeAll(3)).hasSize(1);
 
     assertThat(queue.query(view -> view.countJobsBelow(3)).unfinished()).isEqualTo(3);
+  }
+
+  /** Before a take, the jobs are still leased. After one, they are retries or suspects. */
+  @ParameterizedTest
+  @CsvSource({"0, false", "0, true", "3600000, true"})
+  void rescheduledJobsAreStillIsolated(int backoffMs, boolean isFoundByATake) {
+    open(new RetryPolicy(2, backoffMs, backoffMs), 0, 6);
+    queue.take(6);
+    queue.advance(LEASE_MS);
+    if (isFoundByATake) {
+      takeAll(6).forEach(job -> queue.ack(new Ack(RETURN, job.lease(), job.first(), job.end())));
+    }
+
+    LongStream.range(0, 6)
+        .forEach(offset -> assertThat(queue.change(offset, queue.nowMs)).isTrue());
+    queue.restartReplica();
+
+    assertThat(queue.ack(new Ack(RELEASE, 1, 0, 6)).staleAcks()).hasSize(1);
+    assertThat(takeAll(6)).hasSize(1);
+  }
+
+  @Test
+  void postponedSuspectsDelayNoOtherAndAreStillIsolated() {
+    open(new RetryPolicy(2, 0, 0), 0, 3);
+    queue.take(3);
+    queue.advance(LEASE_MS);
+    for (long offset = 0; offset < 3; offset++) {
+      List<DeliveryRange> taken = takeAll(3);
+      assertThat(taken).extracting(DeliveryRange::first).containsExactly(offset);
+      queue.ack(new Ack(POSTPONE, taken.getFirst().lease(), offset, offset + 1, HOUR_MS, ""));
+    }
+    assertThat(takeAll(3)).isEmpty();
+
+    queue.advance(HOUR_MS);
+
+    assertThat(takeAll(3)).hasSize(1);
   }
 
   /** Several workers run jobs of random lengths, and each is restarted after a crash. */

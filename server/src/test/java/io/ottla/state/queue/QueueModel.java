@@ -259,7 +259,9 @@ public final class QueueModel implements Runnable {
   private boolean isSuspect(EventState event) {
     int offset = events.indexOf(event);
     return event.lastLease != 0
-        || inspect(view -> view.state.suspects.overlaps(offset, offset + 1L));
+        || inspect(view -> view.state.suspects.overlaps(offset, offset + 1L))
+        || inspect(view -> view.state.retrying.within(offset, offset + 1L, 1)).stream()
+            .anyMatch(range -> range.expiredLease().equals(ExpiredLease.REVOKED));
   }
 
   /** Checks that the last deliveries of events whose leases have expired do not overlap. */
