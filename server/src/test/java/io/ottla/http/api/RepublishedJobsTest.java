@@ -1,11 +1,14 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the publishing of an id whose job has left its queue without being handled. */
@@ -115,6 +118,24 @@ class RepublishedJobsTest {
     assertRefused(REMINDER, "expired");
 
     queue.awaitFields("ready=0 scheduled=0 expired=1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void idOfAJobThatWasRemovedWithItsQueueOrFromItIsRefused(boolean deletesQueue) {
+    String accepted = "{'id':'accepted','value':1}";
+    queue.publish(accepted + "," + REMINDER);
+    queue.settleNext("accept");
+    if (deletesQueue) {
+      queue.send("DELETE", "/queue/$?force=true", "").ok(204);
+      queue.send("POST", "/queue", "{'name':'$','topics':['$'],'from':'latest'}").ok(201);
+    } else {
+      queue.send("POST", "/topic", "{'name':'$-other','partitions':1}").ok(201);
+      queue.send("PATCH", "/queue/$", "{'topics':['$-other'],'force':true}").ok(200);
+    }
+
+    await().untilAsserted(() -> assertRefused(REMINDER, "discarded"));
+    queue.publish(accepted);
   }
 
   @Test
