@@ -191,7 +191,7 @@ public final class QueueLosses {
   private ServiceError refuse(JobCount total, SortedSet<String> queues) {
     String names = queues.stream().limit(MAX_NAMED_QUEUES).collect(Collectors.joining(", "));
     String detail =
-        "%s would remove %s and %s of %s: finish or discard them, or %s"
+        "%s would remove %s and %s of %s: finish or cancel jobs and discard dead letters, or %s"
             .formatted(
                 operation,
                 pluralize(total.unfinished(), "unfinished job"),

@@ -33,7 +33,8 @@ class UnhandledEventsTest {
     JsonNode problem = queue.send("DELETE", "/topic/$", "").problem(409, "data_loss_not_allowed");
 
     assertThat(problem.get("detail").asString())
-        .contains("2 unfinished jobs and 1 dead letter", "force");
+        .contains(
+            "2 unfinished jobs and 1 dead letter", "cancel jobs", "discard dead letters", "force");
     queue.awaitFields("ready=1 scheduled=1 dead=1");
     queue.send("DELETE", "/topic/$?force=true", "").ok(204);
     queue.awaitFields("status=no_topic expired=3");
