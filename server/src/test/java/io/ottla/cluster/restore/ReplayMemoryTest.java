@@ -68,8 +68,8 @@ class ReplayMemoryTest {
         argumentSet("expired producers", 3, afterZeros(0).putInt(MANY)),
         argumentSet("HTTP producers", 3, afterZeros(4).putInt(1).put(new byte[20]).putInt(MANY)),
         argumentSet("Kafka producers", 4, afterZeros(4).putInt(1).put(new byte[20]).putInt(MANY)),
-        argumentSet("queues", 6, afterZeros(16).putInt(MANY)),
-        argumentSet("scheduled events", 6, afterZeros(20).putInt(1).put(new byte[36]).putInt(MANY)),
+        argumentSet("queues", 6, afterZeros(24).putInt(MANY)),
+        argumentSet("scheduled events", 6, afterZeros(28).putInt(1).put(new byte[36]).putInt(MANY)),
         argumentSet("children of a split", 7, afterZeros(20).putInt(MANY)),
         argumentSet("transactions", 8, afterZeros(0).putInt(json.length).put(json)));
   }
