@@ -106,6 +106,9 @@ class QueuePageIT {
     assertThat(queue.required("time_limit_ms").asInt()).isEqualTo(90_000);
     console.link("Settings").click();
     console.deleteResource("queue", "strong");
+    assertThat(console.dialog()).containsText("unfinished jobs and 0 dead letters of strong");
+    console.api().get("/queue/strong").expect(200);
+    console.click("Proceed and lose the jobs");
     assertThat(console.button("Create a queue")).isVisible();
     console.api().get("/queue/strong").expect(404);
   }
