@@ -299,7 +299,8 @@ final class Producer implements Runnable {
     long offset = ack.path("offset").asLong(-1);
     try {
       Api.Reply reply = context.api().get(RandomReader.path(partition, offset, 1));
-      if (reply.status() == 200 && reply.body().path("from_leader").asBoolean(true)) {
+      if ((reply.status() == 200 && reply.body().path("from_leader").asBoolean(true))
+          || reply.body().path("code").asString("").equals("offset_beyond_end")) {
         JsonNode events = reply.body().path("events");
         if (events.isEmpty()) {
           history

@@ -122,9 +122,11 @@ public final class Probes implements AutoCloseable {
           api.get(
               "/events?topic=%s&partition=%d&offset=%d&max_events=1"
                   .formatted(TOPIC, last.getKey(), last.getValue()));
-      if (reply.status() == 200
-          && reply.body().path("from_leader").asBoolean(true)
-          && reply.body().path("events").isEmpty()) {
+      boolean isEmpty =
+          reply.status() == 200
+              && reply.body().path("from_leader").asBoolean(true)
+              && reply.body().path("events").isEmpty();
+      if (isEmpty || reply.body().path("code").asString("").equals("offset_beyond_end")) {
         findings.add(
             Anomaly.STALE_READ,
             "%s-%d:%d was acked, but node %d later returned %s"

@@ -52,6 +52,15 @@ class ProbesTest {
   }
 
   @Test
+  void rejectionOfAckedOffsetAsBeyondTheEndIsStale() {
+    deposedLeader.stub(READ, 422, "{\"code\":\"offset_beyond_end\"}");
+
+    runProbes();
+
+    assertThat(findings.counts()).containsOnlyKeys(Anomaly.STALE_READ);
+  }
+
+  @Test
   void responseFromNonLeaderMayOmitAckedEvent() {
     deposedLeader.stub(READ, 200, "{\"events\":[],\"from_leader\":false}");
 
