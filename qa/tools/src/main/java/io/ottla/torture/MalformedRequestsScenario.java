@@ -133,7 +133,7 @@ public final class MalformedRequestsScenario {
     for (JsonNode cluster : api.get("/cluster").expect(200).required("clusters")) {
       String name = cluster.required("name").asString();
       if (!name.equals("c1")) {
-        api.delete("/cluster/" + name);
+        api.delete("/cluster/" + name + "?force=true");
         continue;
       }
       for (JsonNode broker : cluster.required("brokers")) {
