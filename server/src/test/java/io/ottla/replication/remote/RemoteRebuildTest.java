@@ -78,7 +78,11 @@ class RemoteRebuildTest {
 
   @Test
   void replicaWithLostDirectoryIsRebuiltDespiteDisconnects() throws Exception {
-    append("first");
+    // A rebuild copies a checkpoint, which must be too large for one connection.
+    int rounds = 0;
+    do {
+      append("round" + rounds++ + "-");
+    } while (Math.min(cluster.journalStartIndex(1), cluster.journalStartIndex(2)) < ENTRIES);
     cluster.crash(3);
     new SystemDisk().deleteTree(cluster.brokerDirectory(3));
     List<FaultyProxy> proxies = List.of(cluster.proxy(3, 1), cluster.proxy(3, 2));
@@ -91,7 +95,7 @@ class RemoteRebuildTest {
     assertThat(proxies.stream().mapToInt(FaultyProxy::byteLimitDisconnects).sum()).isPositive();
     proxies.forEach(proxy -> proxy.disconnectAfterBytes(Long.MAX_VALUE));
     append("second");
-    assertThat(cluster.awaitConvergence()).hasSize(2 * ENTRIES);
+    assertThat(cluster.awaitConvergence()).hasSize((rounds + 1) * ENTRIES);
     assertThat(cluster.failures).isEmpty();
   }
 }
