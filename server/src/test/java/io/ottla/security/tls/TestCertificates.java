@@ -57,7 +57,7 @@ public final class TestCertificates {
   private static final Duration VALIDITY = Duration.ofDays(825);
 
   /** The same for all certificates, so that each may replace any other. */
-  private static final Instant ISSUED_AT = Instant.now();
+  private static final Instant VALID_FROM = Instant.parse("2020-01-01T00:00:00Z");
 
   private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("yyMMddHHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -151,10 +151,7 @@ public final class TestCertificates {
             der(INTEGER, BigInteger.valueOf(SERIAL_NUMBERS.incrementAndGet()).toByteArray()),
             hex(ECDSA_WITH_SHA256),
             issuer.getEncoded(),
-            der(
-                SEQUENCE,
-                time(ISSUED_AT.minus(Duration.ofHours(1))),
-                time(ISSUED_AT.plus(VALIDITY))),
+            der(SEQUENCE, time(VALID_FROM), time(Instant.now().plus(VALIDITY))),
             subject.getEncoded(),
             subjectKey.getEncoded(),
             der(EXTENSIONS, der(SEQUENCE, extensions)));
