@@ -85,7 +85,7 @@ class CompletionTest {
             "--help --keep --nodes --url --version",
             "backup filter idle nodes producers read restart tail transact upload webhooks",
             "--connections",
-            "clients clock combined damage full heap idle kill matrix nodes pause requests"
+            "clients clock combined damage due full heap idle kill matrix nodes pause requests"
                 + " restart restore");
   }
 
