@@ -9,7 +9,6 @@ export interface Routed {
   number: number;
   sizeBytes: number;
   route: Route;
-  hasId: boolean;
   /** The partition of an event with `ANY_PARTITION`, once it has been in a split lane. Later events may have overtaken it in the others. */
   chosenPartition?: number;
 }
@@ -88,13 +87,13 @@ export class Lanes<E extends Routed> {
     for (const event of events) this.#assignLane(event).waiting.push(event);
   }
 
-  /** Puts a lane's next batch in flight. It has at least one event. Either all have ids or none, because a sequence excludes ids. */
+  /** Puts a lane's next batch in flight. It has at least one event. */
   beginBatch(lane: Lane<E>, maxBytes: number): void {
     const [first] = lane.waiting;
     let count = 0;
     let bytes = 0;
     for (const event of lane.waiting) {
-      if (event !== first && (bytes + event.sizeBytes > maxBytes || event.hasId !== first.hasId)) break;
+      if (event !== first && bytes + event.sizeBytes > maxBytes) break;
       count++;
       bytes += event.sizeBytes;
     }

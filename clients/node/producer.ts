@@ -20,6 +20,7 @@ type PublishResponse = { cluster: string; events: { partition: number; offset: n
 
 interface PendingEvent extends Routed {
   json: string;
+  hasId: boolean;
   queuedAtMs: number;
   mayBeAppended: boolean;
   isCommitted: boolean;
@@ -127,10 +128,15 @@ export class Producer {
     this.#partitionCountExpiresAtMs = performance.now() + PARTITION_COUNT_MAX_AGE_MS;
   }
 
-  /** Sends a batch, and completes the promise of each event. */
+  /**
+   * Sends a batch, and completes the promise of each event.
+   *
+   * A request has either a sequence or an id for every event. Invariant: an event gets a generated id only if no attempt may have
+   * appended it, and keeps that id.
+   */
   async #deliver(batch: PendingEvent[]): Promise<void> {
-    const failed = batch[0].hasId
-      ? await this.#postWithRetries(batch)
+    const failed = batch.some((event) => event.hasId)
+      ? await this.#postWithIds(batch)
       : await withSequence(this.#topic, (sequence) => this.#postWithRetries(batch, sequence));
     const events = [...failed.keys()];
     // Under a new sequence, the server would not recognize what an earlier attempt has appended.
@@ -149,11 +155,20 @@ export class Producer {
     }
   }
 
+  #postWithIds(batch: PendingEvent[]): Promise<Failures> {
+    for (const event of batch) {
+      if (!event.hasId) event.json = withFields(event.json, { id: crypto.randomUUID() });
+      event.hasId = true;
+    }
+    return this.#postWithRetries(batch);
+  }
+
   /** Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has only the failed events. */
   async #postWithRetries(batch: PendingEvent[], sequence?: Sequence): Promise<Failures> {
     const deadlineMs = batch.at(-1)!.queuedAtMs + this.#transport.retryMs;
     for (let failures = 0; ; failures++) {
       const failed = await this.#post(batch, sequence);
+      if (sequence && isSequenceRefused(failed)) return this.#postWithIds([...failed.keys()]);
       const error = [...failed.values()].find((each) => each.retriable);
       if (!error || performance.now() >= deadlineMs) return failed;
       if (!sequence) batch = [...failed.keys()];
@@ -183,6 +198,12 @@ export class Producer {
     failed.forEach((error, event) => (event.mayBeAppended ||= error.mayBeAppended && error.status !== 413));
     return failed;
   }
+}
+
+/** Returns whether the server has no space for the producer, and no attempt may have appended any of the failed events. */
+function isSequenceRefused(failed: Failures): boolean {
+  const isFull = [...failed.values()].some((error) => error.code === 'too_many_producers');
+  return isFull && [...failed.keys()].every((event) => !event.mayBeAppended);
 }
 
 function resultsOf(error: unknown): PublishResponse {

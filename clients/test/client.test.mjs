@@ -122,12 +122,36 @@ test('the Node client', async (suite) => {
     assert.deepEqual((await stored(topic)).sort((a, b) => a - b), range(20));
   });
 
-  await it('keeps the order of events with an id and events with a sequence', async ({ ottla, topic, proxy }) => {
+  await it('sends events with and without an id in one request, and retries it with the same ids', async ({ ottla, topic, proxy }) => {
     proxy.dropResponse(/"value":3/);
-    const producer = ottla.producer(topic);
-    await Promise.all(range(6).map((value) => producer.send({ key: 'k', value, ...(value % 3 === 2 && { id: `id-${value}` }) })));
+    const producer = ottla.producer(topic, { lingerMs: 3_600_000 });
+    const sends = range(6).map((value) => producer.send({ key: 'k', value, ...(value % 3 === 2 && { id: `id-${value}` }) }));
+    await Promise.all([producer.flush(), ...sends]);
     assert.deepEqual(await stored(topic), range(6));
+    assert.equal(proxy.requests.length, 2);
   });
+
+  for (const mayBeStored of [false, true]) {
+    await it(`replaces a refused sequence by ids unless it may be stored: ${mayBeStored}`, async ({ t, topic, proxy }) => {
+      const refusal = { code: 'too_many_producers', status: 429, retriable: true, may_be_appended: false };
+      let posts = 0;
+      const gateway = await serve(t, async (request, response) => {
+        const body = await buffer(request);
+        if (++posts === (mayBeStored ? 2 : 1)) {
+          return response.writeHead(429, { 'Content-Type': 'application/problem+json' }).end(JSON.stringify(refusal));
+        }
+        const upstream = await fetch(proxy.url + request.url, { method: 'POST', body }).catch(() => undefined);
+        if (!upstream) return response.destroy();
+        response.writeHead(upstream.status, { 'Content-Type': 'application/json' }).end(await upstream.text());
+      });
+      proxy.dropResponse(/^POST/);
+
+      await new Ottla(gateway, { warn }).publish(topic, { value: 1 });
+
+      assert.deepEqual(await stored(topic), [1]);
+      assert.deepEqual(proxy.requests.map((request) => request.includes('"sequence"')), [mayBeStored, mayBeStored]);
+    });
+  }
 
   await it('gives new sequences to the parts of a batch that a gateway finds too large', async ({ t, topic, proxy }) => {
     const gateway = await serve(t, async (request, response) => {

@@ -72,7 +72,8 @@ class Server:
 class Proxy(BaseHTTPRequestHandler):
     """Drops one successful response for each pattern in `drop_rules`, after calling that pattern's callback.
 
-    It also drops each request for whose body `intercept` returns true, and rejects bodies above `max_body_bytes`.
+    It also drops each request for whose body `intercept` returns true, and rejects bodies above `max_body_bytes`. The request with the
+    number `refused_request`, counted from 1, gets the error `too_many_producers`.
     """
 
     def forward(self):
@@ -83,6 +84,8 @@ class Proxy(BaseHTTPRequestHandler):
             return
         if len(body) > self.server.max_body_bytes:
             return self.send_error(413)
+        if len(self.server.requests) == self.server.refused_request:
+            return self.refuse()
         try:
             response = server.open(self.command, self.path, body)
         except HTTPError as error:
@@ -97,6 +100,12 @@ class Proxy(BaseHTTPRequestHandler):
             self.send_header("Content-Type", response.headers.get_content_type())
             self.end_headers()
             self.wfile.write(response.read())
+
+    def refuse(self):
+        self.send_response(429)
+        self.send_header("Content-Type", "application/problem+json")
+        self.end_headers()
+        self.wfile.write(json.dumps({"code": "too_many_producers", "status": 429, "retriable": True, "may_be_appended": False}).encode())
 
     do_GET = do_POST = do_DELETE = forward
 
@@ -117,7 +126,7 @@ class ClientTest(unittest.TestCase):
         self.topic = server.request("/topic", name=self._testMethodName, partitions=2, max_record_bytes=1000)["name"]
         self.proxy = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Proxy))
         self.proxy.drop_rules, self.proxy.requests, self.proxy.intercept = {}, [], lambda body: False
-        self.proxy.max_body_bytes = math.inf
+        self.proxy.max_body_bytes, self.proxy.refused_request = math.inf, None
         threading.Thread(target=self.proxy.serve_forever, args=[0.05]).start()
         self.addCleanup(self.proxy.shutdown)
         self.url = f"http://127.0.0.1:{self.proxy.server_port}"
@@ -257,12 +266,21 @@ class ClientTest(unittest.TestCase):
                 producer.send(n, key=f"key-{n}" if n % 2 else None)
         self.assertEqual(sorted(self.stored(partitions=7)), list(range(20)))
 
-    def test_keeps_the_order_of_events_with_an_id_and_events_with_a_sequence(self):
+    def test_sends_events_with_and_without_an_id_in_one_request_and_retries_it_with_the_same_ids(self):
         self.drop_response('"value":3')
         with self.ottla.producer(self.topic, linger=3600) as producer:
             for n in range(6):
                 producer.send(n, key="k", id=f"id-{n}" if n % 3 == 2 else None)
         self.assertEqual(self.stored(), list(range(6)))
+        self.assertEqual(len(self.proxy.requests), 2)
+
+    def test_replaces_a_refused_sequence_by_ids_unless_it_may_be_stored(self):
+        for refused_request, keeps_sequence in (1, False), (2, True):
+            self.proxy.requests, self.proxy.refused_request = [], refused_request
+            self.drop_response("^POST")
+            self.ottla.publish(self.topic, refused_request, key="k")
+            self.assertEqual(['"sequence"' in request for request in self.proxy.requests], [True, keeps_sequence, keeps_sequence])
+        self.assertEqual(self.stored(), [1, 2])
 
     def test_gives_new_sequences_to_the_parts_of_a_batch_that_a_gateway_finds_too_large(self):
         self.proxy.max_body_bytes = 150

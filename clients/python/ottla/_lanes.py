@@ -17,11 +17,10 @@ Route = int | bytes | Literal["any"] | None
 
 
 class Routed(Protocol):
-    json: bytes
+    size_bytes: int
     #: The position among the producer's events, in the order of their sends.
     number: int
     route: Route
-    has_id: bool
     #: The partition of an event with the route "any", once it has been in a split lane. Later events may have overtaken it in the others.
     chosen_partition: int | None
 
@@ -64,7 +63,7 @@ class Lanes(Generic[_E]):
 
     def add(self, event: _E) -> bool:
         """Adds an event, and returns whether it is the only one that waits in its lane."""
-        self.waiting_bytes += len(event.json)
+        self.waiting_bytes += event.size_bytes
         self._has_had_unknown_route |= event.route is None
         waiting = self._assign_lane(event).waiting
         waiting.append(event)
@@ -103,14 +102,14 @@ class Lanes(Generic[_E]):
                 self._assign_lane(event).waiting.append(event)
 
     def begin_batch(self, lane: Lane[_E], max_bytes: int) -> None:
-        """Puts a lane's next batch in flight. It has at least one event. Either all have ids or none, because a sequence excludes ids."""
+        """Puts a lane's next batch in flight. It has at least one event."""
         size_bytes = 0
         while lane.waiting:
             event = lane.waiting[0]
-            if lane.in_flight and (size_bytes + len(event.json) > max_bytes or event.has_id != lane.in_flight[0].has_id):
+            if lane.in_flight and size_bytes + event.size_bytes > max_bytes:
                 break
             lane.in_flight.append(lane.waiting.popleft())
-            size_bytes += len(event.json)
+            size_bytes += event.size_bytes
         self.waiting_bytes -= size_bytes
 
 

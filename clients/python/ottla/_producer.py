@@ -3,6 +3,7 @@
 import math
 import threading
 import time
+import uuid
 from collections.abc import Mapping
 from concurrent.futures import Future
 from contextlib import suppress
@@ -22,6 +23,7 @@ class PendingEvent:
 
     def __init__(self, event: NewEvent, id: str | None, trace: Mapping[str, str]) -> None:
         self.json = to_json(event_fields(event, trace) | ({} if id is None else {"id": id}))
+        self.size_bytes = len(self.json)  # Excludes a generated id.
         self.number = 0
         self.route = _route_of(event, id)
         self.has_id = id is not None
@@ -51,6 +53,12 @@ def _with_fields(json: bytes, fields: Mapping[str, object]) -> bytes:
     return b"%b,%b" % (to_json(fields)[:-1], json[1:]) if fields else json
 
 
+def _is_sequence_refused(failed: Mapping[PendingEvent, OttlaError]) -> bool:
+    """Returns whether the server has no space for the producer, and no attempt may have appended any of the failed events."""
+    is_full = any(error.code == "too_many_producers" for error in failed.values())
+    return is_full and not any(event.may_be_appended for event in failed)
+
+
 class Sender:
     """Sends batches to one topic. Thread-safe."""
 
@@ -60,9 +68,13 @@ class Sender:
         self._path = transport.path("events", topic=topic)
 
     def deliver(self, batch: list[PendingEvent]) -> None:
-        """Sends a batch with retries, and completes the future of each event. Either all events have ids, or none."""
-        if batch[0].has_id:
-            failed = self._post_with_retries(batch, {})
+        """Sends a batch with retries, and completes the future of each event.
+
+        A request has either a sequence or an id for every event. Invariant: an event gets a generated id only if no attempt may have
+        appended it, and keeps that id.
+        """
+        if any(event.has_id for event in batch):
+            failed = self._post_with_ids(batch)
         else:
             with open_sequence(self._topic) as sequence:
                 failed = self._post_with_retries(batch, sequence)
@@ -85,12 +97,21 @@ class Sender:
                 failure.may_be_appended = event.may_be_appended
                 event.future.set_exception(failure)
 
+    def _post_with_ids(self, batch: list[PendingEvent]) -> dict[PendingEvent, OttlaError]:
+        for event in batch:
+            if not event.has_id:
+                event.json = _with_fields(event.json, {"id": str(uuid.uuid4())})
+                event.has_id = True
+        return self._post_with_retries(batch, {})
+
     def _post_with_retries(self, batch: list[PendingEvent], sequence: Mapping[str, object]) -> dict[PendingEvent, OttlaError]:
         """Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has the failed events."""
         deadline = batch[-1].queued_at + self._transport.retry_for
         failures = 0
         while True:
             failed = self._post(batch, sequence)
+            if sequence and _is_sequence_refused(failed):
+                return self._post_with_ids(list(failed))
             error = next((each for each in failed.values() if each.retriable), None)
             if not error or time.monotonic() >= deadline:
                 return failed
@@ -183,7 +204,7 @@ class Producer:
         )
         event = PendingEvent(content, id, self._transport.trace_context())
         with self._changed:
-            while self._buffered_bytes and self._buffered_bytes + len(event.json) > self._buffer_bytes:
+            while self._buffered_bytes and self._buffered_bytes + event.size_bytes > self._buffer_bytes:
                 self._end_linger(int(self._lanes.first_incomplete()) + 1)
                 self._changed.wait()
             if not self._sender_count:
@@ -191,7 +212,7 @@ class Producer:
             event.queued_at = time.monotonic()
             event.number = self._queued_count
             self._queued_count += 1
-            self._buffered_bytes += len(event.json)
+            self._buffered_bytes += event.size_bytes
             if self._lanes.add(event):
                 self._start_senders_for_lanes()
             if self._lanes.waiting_bytes >= self._batch_bytes:
@@ -233,7 +254,7 @@ class Producer:
             with self._changed:
                 for event in lane.in_flight:
                     self._failure = self._failure or event.future.exception()
-                    self._buffered_bytes -= len(event.json)
+                    self._buffered_bytes -= event.size_bytes
                 lane.in_flight = []
                 self._changed.notify_all()
 

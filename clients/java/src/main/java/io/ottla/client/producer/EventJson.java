@@ -163,6 +163,10 @@ final class EventJson {
       String opening =
           separator + (record.partition == null ? "{" : "{\"partition\":" + record.partition + ",");
       body.writeBytes(opening.getBytes(StandardCharsets.UTF_8));
+      if (record.generatedId != null) {
+        body.writeBytes(
+            ("\"id\":\"" + record.generatedId + "\",").getBytes(StandardCharsets.UTF_8));
+      }
       body.writeBytes(record.encodedFields);
       separator = ",";
     }

@@ -34,6 +34,9 @@ final class PendingRecord {
    */
   @Nullable Integer partition;
 
+  /** Set at most once, for a record without an id whose sequence the server has refused. */
+  @Nullable String generatedId;
+
   /** The position among the records of its topic, in the order of their sends. */
   long number;
 

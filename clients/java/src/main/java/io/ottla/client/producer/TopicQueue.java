@@ -27,13 +27,10 @@ final class TopicQueue {
   /** The backlog that is worth several requests, and the size of a run of keyless records. */
   private static final int SPLIT_BYTES = 64 * 1024;
 
-  /**
-   * Maximum headers per batch; the server's limit is 100,000. The event count needs no limit of its
-   * own, because the request size bounds it.
-   */
+  /** Maximum headers per batch; the server's limit is 100,000. */
   private static final int MAX_HEADERS = 50_000;
 
-  /** The server's limit on events with ids per request. */
+  /** The server's limit on events with ids per request. Any record may get a generated id. */
   private static final int MAX_IDS = 20_000;
 
   private final int maxBatchBytes;
@@ -192,7 +189,7 @@ final class TopicQueue {
       headerCount += next.headerCount;
       boolean compatible =
           next.id == null ? first.id == null : first.id != null && ids.add(next.id);
-      boolean fits = bytes <= maxBatchBytes && headerCount <= MAX_HEADERS && ids.size() <= MAX_IDS;
+      boolean fits = bytes <= maxBatchBytes && headerCount <= MAX_HEADERS && batch.size() < MAX_IDS;
       if (!batch.isEmpty() && !(compatible && fits)) {
         break;
       }

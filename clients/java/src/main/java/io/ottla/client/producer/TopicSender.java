@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
@@ -34,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * partitions have been added to the topic. The server partitions records with ids, because
  * producers with different partition counts could otherwise store one id in two partitions. It also
  * partitions keys that it may encode, because the encoded bytes decide.
+ *
+ * <p>If the server has no space for the producer, the records get generated ids instead of a
+ * sequence. Invariant: a record gets one only if no attempt may have appended it, and keeps it.
  */
 final class TopicSender {
   private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
@@ -104,8 +108,8 @@ final class TopicSender {
   /** The retry loop and its state for one batch. */
   private final class Delivery {
     private final PendingRecord newest;
-    private final boolean hasIds;
-    private final boolean sequenced;
+    private boolean hasIds;
+    private boolean isSequenceRefused;
 
     /** The records of the current request, in request order. Some may already have completed. */
     private List<PendingRecord> records;
@@ -120,7 +124,10 @@ final class TopicSender {
       records = batch;
       newest = batch.get(batch.size() - 1);
       hasIds = newest.id != null;
-      sequenced = !hasIds && config.enableIdempotence;
+    }
+
+    private boolean isSequenced() {
+      return !hasIds && config.enableIdempotence;
     }
 
     void run() {
@@ -149,7 +156,7 @@ final class TopicSender {
     }
 
     private boolean mustResendUnchanged() {
-      return sequenced && incomplete().stream().anyMatch(record -> record.mayBeAppended);
+      return isSequenced() && incomplete().stream().anyMatch(record -> record.mayBeAppended);
     }
 
     private void expire() {
@@ -169,6 +176,7 @@ final class TopicSender {
 
     private void attempt() {
       if (request == null || !mustResendUnchanged()) {
+        hasIds |= isSequenceRefused;
         choosePartitions();
         records = incomplete();
         if (records.isEmpty() || aborted.getAsBoolean()) {
@@ -249,12 +257,22 @@ final class TopicSender {
       if (!hasResultPerRecord) {
         envelope.put("results", "partitions");
       }
-      if (sequenced) {
+      if (hasIds) {
+        generateMissingIds();
+      } else if (isSequenced()) {
         closeSequence();
         sequence = Sequence.open(topic);
         envelope.putAll(sequence.fields());
       }
       return EventJson.buildRequest(envelope, records, config.compression);
+    }
+
+    private void generateMissingIds() {
+      for (PendingRecord record : records) {
+        if (record.id == null && record.generatedId == null) {
+          record.generatedId = UUID.randomUUID().toString();
+        }
+      }
     }
 
     /**
@@ -326,6 +344,7 @@ final class TopicSender {
     }
 
     private void handleError(List<PendingRecord> rejected, OttlaException failure) {
+      isSequenceRefused |= failure.code().equals("too_many_producers");
       Object reusedId = failure.code().equals("id_reused") ? failure.attributes().get("id") : null;
       for (PendingRecord record : rejected) {
         record.mayBeAppended |= !appendedNothing(failure);
@@ -338,7 +357,7 @@ final class TopicSender {
     /** Fails the record, unless the error is transient and a retry cannot create a duplicate. */
     private void failUnlessRetriable(PendingRecord record, OttlaException failure) {
       lastFailure = " Last error: " + failure.getMessage();
-      boolean safeToRetry = hasIds || sequenced || !record.mayBeAppended;
+      boolean safeToRetry = hasIds || isSequenced() || !record.mayBeAppended;
       if (!safeToRetry || !isTransient(failure)) {
         record.fail(failure);
       }

@@ -792,20 +792,58 @@ class OttlaProducerTest {
   }
 
   @Test
+  void replacesRefusedSequenceByIds() throws Exception {
+    server.stub(
+        POST_EVENTS,
+        (request, number) -> number == 1 ? tooManyProducers() : resultPerEvent(request));
+    openProducer(config());
+
+    await(send(0, "1"));
+
+    List<RecordedRequest> requests = server.received(POST_EVENTS);
+    assertThat(requests).hasSize(2);
+    assertThat(requests.get(1).json()).doesNotContainKey("sequence");
+    assertThat(requests.get(1).events().get(0)).containsKey("id");
+  }
+
+  @Test
+  void keepsRefusedSequenceThatMayBeStored() throws Exception {
+    server.stub(
+        POST_EVENTS,
+        (request, number) ->
+            switch (number) {
+              case 1 -> Reply.disconnect();
+              case 2 -> tooManyProducers();
+              default -> server.append(request);
+            });
+    openProducer(config());
+
+    await(send(0, "1"));
+
+    List<RecordedRequest> requests = server.received(POST_EVENTS);
+    assertThat(requests)
+        .hasSize(3)
+        .extracting(RecordedRequest::rawBody)
+        .containsOnly(requests.get(0).rawBody());
+  }
+
+  private static Reply tooManyProducers() {
+    return Reply.problem(429, "too_many_producers", true, false);
+  }
+
+  private static Reply resultPerEvent(RecordedRequest request) {
+    var results = Collections.nCopies(request.events().size(), Map.of("partition", 0, "offset", 0));
+    return Reply.of(201, Map.of("cluster", "c1", "events", results));
+  }
+
+  @Test
   void limitsNumberOfIdsPerRequest() {
     List<Integer> sizes = new CopyOnWriteArrayList<>();
     server.stub(
         POST_EVENTS,
         (request, number) -> {
-          int size = ((List<?>) request.json().get("events")).size();
-          sizes.add(size);
-          return Reply.of(
-              201,
-              Map.of(
-                  "cluster",
-                  "c1",
-                  "events",
-                  Collections.nCopies(size, Map.of("partition", 0, "offset", 0))));
+          sizes.add(request.events().size());
+          return resultPerEvent(request);
         });
     openProducer(config().linger(LONG_WAIT));
 
