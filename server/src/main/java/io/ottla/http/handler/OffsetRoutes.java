@@ -13,6 +13,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
+import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.CommitResult;
@@ -61,7 +62,7 @@ public final class OffsetRoutes {
   /** {@code POST /offset}: commits a consumer's offsets or resets a group's offsets. */
   private Reply commit(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(COMMIT_FIELDS);
-    OptionalLong consumerId = fields.longInteger("consumer_id", 1, Long.MAX_VALUE);
+    OptionalLong consumerId = parseCommittingConsumer(fields);
     CommitRequest commitRequest =
         consumerId.isPresent()
             ? parseConsumerCommit(fields, consumerId.getAsLong())
@@ -84,6 +85,23 @@ public final class OffsetRoutes {
     return Reply.noContent();
   }
 
+  /**
+   * Returns the {@code consumer_id}, or else the consumer that received the cursor. A cursor is not
+   * signed, so both need the same authorization.
+   */
+  private static OptionalLong parseCommittingConsumer(Fields fields) throws InvalidJsonException {
+    OptionalLong consumerId = fields.longInteger("consumer_id", 1, Long.MAX_VALUE);
+    Optional<String> cursor = fields.text("cursor");
+    if (consumerId.isPresent() || cursor.isEmpty()) {
+      return consumerId;
+    }
+    OptionalLong recipient = CommitOffsets.consumerIdOf(cursor.get());
+    if (recipient.isEmpty()) {
+      throw fields.invalid("cursor", "must come from a response or stream of a consumer");
+    }
+    return recipient;
+  }
+
   private static CommitRequest parseConsumerCommit(Fields fields, long consumerId)
       throws InvalidJsonException {
     for (String field : RESET_FIELDS) {
@@ -92,7 +110,8 @@ public final class OffsetRoutes {
             field,
             "\""
                 + field
-                + "\" is for resetting a group and cannot be combined with \"consumer_id\".");
+                + "\" is for resetting a group and cannot be combined with \"consumer_id\" or"
+                + " \"cursor\".");
       }
     }
     return parseCommit(fields, consumerId);
@@ -117,10 +136,8 @@ public final class OffsetRoutes {
     Optional<String> group = fields.text("group");
     if (group.isEmpty()) {
       throw InvalidJsonException.field(
-          "consumer_id", "\"consumer_id\" is required, or \"group\" to reset a group.");
-    }
-    if (fields.has("cursor")) {
-      throw InvalidJsonException.field("cursor", "\"cursor\" requires \"consumer_id\".");
+          "consumer_id",
+          "\"consumer_id\" or \"cursor\" is required, or \"group\" to reset a group.");
     }
     Optional<StartFrom> to = fields.startFrom("to");
     List<PartitionOffset> offsets =

@@ -335,6 +335,19 @@ class EventsTest {
   }
 
   @Test
+  void cursorIsCommittedWithoutAConsumerId() {
+    api.post("/topic", "{\"name\":\"screen\",\"partitions\":1}").ok(201);
+    api.post("/events?topic=screen", "[{\"value\":1},{\"value\":2}]").ok(201);
+    JsonNode poll = api.get("/events?topic=screen&group=screen&max_events=1").ok(200);
+
+    JsonNode commit = api.post("/offset", "{\"cursor\":" + poll.get("cursor") + "}").ok(200);
+
+    assertThat(commit.get("consumer_id")).isEqualTo(poll.get("consumer_id"));
+    assertThat(api.get("/offset?group=screen").ok(200).findValuesAsString("committed"))
+        .containsExactly("1");
+  }
+
+  @Test
   void longPollWaitsForNextEvent() throws InterruptedException {
     long endOffset =
         api.get("/events?topic=values&partition=0&from=latest").ok(200).get("next_offset").asLong();
@@ -387,6 +400,7 @@ class EventsTest {
       delimiter = '|',
       value = {
         "consumer_id          | {}",
+        "cursor               | {\"cursor\":\"nonsense\"}",
         "consumer_id          | {\"consumer_id\":\"1\"}",
         "group                | {\"consumer_id\":1,\"group\":\"g\"}",
         "offsets              |"

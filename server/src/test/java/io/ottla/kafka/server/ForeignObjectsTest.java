@@ -104,6 +104,7 @@ class ForeignObjectsTest {
       GET /events?wait_ms=0&consumer_id=$member
       GET /events?wait_ms=0&topic=orders&cursor=$cursor
       POST /offset {'consumer_id':$standalone,'cursor':'$cursor'}
+      POST /offset {'cursor':'$cursor'}
       POST /offset {'group':'victim-group','topic':'orders','to':'latest'}
       GET /offset?consumer_id=$standalone
       GET /offset?group=consumer-$standalone

@@ -64,6 +64,17 @@ public final class CommitOffsets {
     return latencyNanos;
   }
 
+  /** Returns the consumer that received a cursor, or empty if it is not a consumer's cursor. */
+  public static OptionalLong consumerIdOf(String encodedCursor) {
+    try {
+      return Cursor.decode(encodedCursor).stream()
+          .mapToLong(cursor -> Long.parseLong(cursor.memberId()))
+          .findFirst();
+    } catch (NumberFormatException e) {
+      return OptionalLong.empty();
+    }
+  }
+
   /** Commits or resets offsets. Blocks until they are durable on a majority of replicas. */
   public ServiceResult<CommitResult> commit(CommitRequest request) {
     long startNanos = System.nanoTime();
