@@ -7,6 +7,7 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.limit.UsageReport;
+import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.IdWindow.IdEntry;
@@ -42,6 +43,8 @@ import java.util.function.Supplier;
  *   <li>All idempotency keys of an owner that are younger than {@link #keyWindowMs} are retained.
  *   <li>A receipt is <i>protected</i> for its minimum window, and is not evicted in that time.
  *       Instead, {@link #checkLimit} rejects the receipts that an owner's share has no space for.
+ *   <li>Receipts with a minimum window above the default are accepted only within half of the
+ *       limit, so they cannot lock out the transactions of other topics.
  *   <li>After {@link #add}, the usage is within the limit, unless all receipts are protected. Only
  *       the window with the most unprotected receipts is shortened for that, so a busy owner does
  *       not shorten the window of a quiet one.
@@ -114,7 +117,14 @@ public final class DataGroupReceipts implements StateComponent {
    */
   public synchronized Optional<LimitExceeded> checkLimit(
       List<CommitReceipt> added, long nowMs, long limitBytes) {
-    if (added.stream().allMatch(receipt -> receipt.minWindowMs() == 0)) {
+    return checkWindowsAbove(TopicConfig.DEFAULT_MIN_ID_WINDOW_MS, added, nowMs, limitBytes / 2)
+        .or(() -> checkWindowsAbove(0, added, nowMs, limitBytes));
+  }
+
+  /** Checks a limit that counts only the receipts whose minimum window exceeds a threshold. */
+  private Optional<LimitExceeded> checkWindowsAbove(
+      long thresholdMs, List<CommitReceipt> added, long nowMs, long limitBytes) {
+    if (added.stream().allMatch(receipt -> receipt.minWindowMs() <= thresholdMs)) {
       return Optional.empty();
     }
     StateLimits limits = StateLimits.UNLIMITED.with(StateKind.IDEMPOTENCY_KEYS, limitBytes);
@@ -122,13 +132,13 @@ public final class DataGroupReceipts implements StateComponent {
     Set<WindowKey> protectedWindows = new HashSet<>();
     for (var entry : windows.entrySet()) {
       int count = protectedCount(entry, nowMs);
-      if (count > 0) {
+      if (count > 0 && entry.getKey().minWindowMs() > thresholdMs) {
         protectedWindows.add(entry.getKey());
         usage.add(entry.getKey().owner().id(), heapBytes(count));
       }
     }
     for (CommitReceipt receipt : added) {
-      if (receipt.minWindowMs() > 0) {
+      if (receipt.minWindowMs() > thresholdMs) {
         long bytes =
             protectedWindows.add(WindowKey.of(receipt)) ? heapBytes(1) : IdWindow.HEAP_BYTES_PER_ID;
         Optional<LimitExceeded> exceeded = usage.check(limits, receipt.owner().id(), bytes);

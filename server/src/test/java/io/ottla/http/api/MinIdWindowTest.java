@@ -173,6 +173,8 @@ class MinIdWindowTest {
     assertThat(rejection.problem(429, "too_many_ids").get("detail").asString())
         .contains("idempotency_keys", "min_id_window_ms");
     post("/transaction", transaction).ok(201);
+    api.send("PATCH", "/topic/t", "{\"min_id_window_ms\":120000}").ok(200);
+    commit.apply(keysOfOneCoordinator.size() - 1).ok(201);
   }
 
   /** Publishes new ids to topic {@code t}, and returns the first rejection. */

@@ -10,6 +10,7 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.limit.UsageReport;
+import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.CommitReceipt.ReceiptType;
@@ -107,6 +108,19 @@ class DataGroupReceiptsTest {
   }
 
   @Test
+  void keysWithALongMinimumWindowLeaveHalfOfTheShareToOthers() {
+    int longCount = fill(1_000, IdWindow.MAX_AGE_MS);
+    int otherLongCount = fill(2_000, TopicConfig.DEFAULT_MIN_ID_WINDOW_MS + 1);
+    int defaultCount = fill(3_000, TopicConfig.DEFAULT_MIN_ID_WINDOW_MS);
+
+    assertThat(longCount).isPositive();
+    assertThat(otherLongCount).isZero();
+    assertThat(defaultCount).isGreaterThanOrEqualTo(longCount);
+    assertThat(usedBytes()).isLessThanOrEqualTo(LIMIT_BYTES);
+    assertThat(receipts.check(key(1, 1_000))).isEqualTo(DUPLICATE);
+  }
+
+  @Test
   void fullOwnerLeavesSpaceForAnother() {
     long limitBytes = 10 * LIMIT_BYTES;
     for (int id = 1;
@@ -124,6 +138,20 @@ class DataGroupReceiptsTest {
 
     assertThat(receipts.check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, 5, 60_000)))
         .isEqualTo(DUPLICATE);
+  }
+
+  /** Adds keys of one owner until one is rejected, and returns how many were added. */
+  private int fill(int firstId, long minWindowMs) {
+    int count = 0;
+    for (int id = firstId; id < firstId + 1_000; id++) {
+      var receipt = new CommitReceipt(owner(1), ReceiptType.KEY, id, id, minWindowMs);
+      if (!fits(receipt, START_MS)) {
+        break;
+      }
+      receipts.add(receipt, START_MS, LIMITS);
+      count++;
+    }
+    return count;
   }
 
   private boolean fits(CommitReceipt receipt, long nowMs) {
