@@ -44,10 +44,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class TopicProduceStream implements ProduceStream {
   /**
-   * The maximum number of events with ids that are sent at once, so that they fit into a small
-   * limit on event ids.
+   * The maximum number of events with ids that are sent at once, which is about half of what the
+   * limit on event ids holds with the smallest memory.
    */
-  private static final int MAX_IDS_PER_SEND = 4096;
+  private static final int MAX_IDS_PER_SEND = 1024;
 
   private static final Duration ID_LIMIT_RETRY_INTERVAL = Duration.ofSeconds(1);
   private static final Duration MAX_ID_LIMIT_WAIT = Duration.ofMinutes(5);
