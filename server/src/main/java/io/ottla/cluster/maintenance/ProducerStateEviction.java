@@ -37,9 +37,9 @@ import org.slf4j.LoggerFactory;
  * include all Kafka producers, are evicted entirely after {@link #UNREGISTERED_IDLE_TIMEOUT}.
  *
  * <p>An owner that is about to exhaust its share loses its longest idle producers of either
- * protocol, an eighth at a time, but none that has appended within {@link #RETRY_WINDOW}.
- * Unregistered producers go first, because they can continue by themselves. Other owners are not
- * affected.
+ * protocol, an eighth at a time, but none that has appended within {@link #RETRY_WINDOW}, or {@link
+ * #UUID_RETRY_WINDOW} for an unregistered HTTP producer. Unregistered producers go first, because
+ * they can continue by themselves. Other owners are not affected.
  *
  * <p>Eviction is a replicated command, so all replicas evict the same state. It is submitted only
  * if the leader has something to evict.
@@ -62,6 +62,12 @@ public final class ProducerStateEviction {
    * Kafka's Java client give up after two minutes, and librdkafka after five.
    */
   static final Duration RETRY_WINDOW = Duration.ofMinutes(6);
+
+  /**
+   * The retry window of producers with a UUID, which our libraries use: their two minutes, and a
+   * margin for the last attempt.
+   */
+  static final Duration UUID_RETRY_WINDOW = Duration.ofMinutes(3);
 
   /**
    * The time that a new leader waits before it evicts unregistered producers. Clients with longer
@@ -133,7 +139,7 @@ public final class ProducerStateEviction {
     }
     for (String ownerId : leader.producerUsage(kind).holdersAtLimit(bytesPerProducer)) {
       Optional<Owner> owner = Optional.of(new Owner(ownerId));
-      OptionalLong latestMs = latestToEvict(leader.unregisteredProducersLastUsedMs(kind, owner));
+      OptionalLong latestMs = latestUnregisteredToEvict(leader, kind, owner);
       if (latestMs.isPresent()) {
         var command = new ExpireIdleProducers(kind, latestMs.getAsLong() + 1, owner);
         if (group.accumulator().submitAndAwait(List.of(command)).equals(CommandResult.DONE)) {
@@ -150,11 +156,18 @@ public final class ProducerStateEviction {
     }
   }
 
+  private OptionalLong latestUnregisteredToEvict(
+      LeaderReplica leader, StateKind kind, Optional<Owner> owner) {
+    return latestToEvict(
+        leader.unregisteredProducersLastUsedMs(kind, owner),
+        kind == StateKind.HTTP_PRODUCER_STATE ? UUID_RETRY_WINDOW : RETRY_WINDOW);
+  }
+
   /** Given the times of an owner's last appends, returns the latest one to evict, if any. */
-  private OptionalLong latestToEvict(LongStream lastUsedMs) {
+  private OptionalLong latestToEvict(LongStream lastUsedMs, Duration retryWindow) {
     long[] sorted = lastUsedMs.sorted().toArray();
     return Arrays.stream(sorted, 0, Math.ceilDiv(sorted.length, EVICTION_DIVISOR))
-        .takeWhile(usedMs -> clock.ageMs(usedMs) > RETRY_WINDOW.toMillis())
+        .takeWhile(usedMs -> clock.ageMs(usedMs) > retryWindow.toMillis())
         .max();
   }
 
@@ -197,9 +210,7 @@ public final class ProducerStateEviction {
 
   private boolean canEvictUnregistered(LeaderReplica leader, String ownerId) {
     Optional<Owner> owner = Optional.of(new Owner(ownerId));
-    return latestToEvict(
-            leader.unregisteredProducersLastUsedMs(StateKind.HTTP_PRODUCER_STATE, owner))
-        .isPresent();
+    return latestUnregisteredToEvict(leader, StateKind.HTTP_PRODUCER_STATE, owner).isPresent();
   }
 
   private static List<String> httpOwnersAtLimit(LeaderReplica leader) {
@@ -221,7 +232,7 @@ public final class ProducerStateEviction {
             .toList();
     ToLongFunction<Producer> usedMs =
         producer -> lastUsedMs.getOrDefault(producer.id(), producer.guardedCreatedAtMs());
-    OptionalLong latestMs = latestToEvict(candidates.stream().mapToLong(usedMs));
+    OptionalLong latestMs = latestToEvict(candidates.stream().mapToLong(usedMs), RETRY_WINDOW);
     if (latestMs.isPresent()) {
       var _ =
           expiry.expire(

@@ -129,6 +129,7 @@ class ProducerStateEvictionTest {
     open(MEMORY);
     long registered = value(register()).id();
     ProduceResult ofRegistered = value(publish(registered));
+    nowMs.addAndGet(ProducerStateEviction.UUID_RETRY_WINDOW.toMillis());
     List<ProduceResult> results = new ArrayList<>();
     while (publishUnregistered(results.size())
         instanceof ServiceResult.Ok<ProduceResult>(var result)) {
@@ -137,7 +138,7 @@ class ProducerStateEvictionTest {
     }
     int rejected = results.size();
 
-    sweepAfter(ProducerStateEviction.RETRY_WINDOW.minusSeconds(10));
+    sweepAfter(ProducerStateEviction.UUID_RETRY_WINDOW.minusSeconds(10));
     assertThat(error(publishUnregistered(rejected)).code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
     assertThat(value(publishUnregistered(0))).isEqualTo(results.getFirst());
     sweepAfter(Duration.ofSeconds(20));
