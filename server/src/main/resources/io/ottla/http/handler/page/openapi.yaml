@@ -2138,7 +2138,7 @@ paths:
         A committed offset is the offset of the next event to read. Send one of these combinations:
 
         - Only `consumer_id`: commits all events up to the last response that the server sent to the consumer.
-        - `consumer_id` and `cursor`: commits all events up to and including that response or event.
+        - `cursor`: commits all events up to and including that response or event. `consumer_id` is optional, because the cursor contains it.
         - `consumer_id` and `offsets`: commits exactly these offsets, which may be lower than the current ones.
         - `group`, `topic` and either `to` or `offsets`: resets the offsets of a group that has no active members.
       requestBody:
@@ -5846,7 +5846,7 @@ components:
       description: |
         A random UUID (version 4) that identifies a producer without a registration. Requires `sequence`. Choose a new one whenever the
         sequence starts again. A partition retains at least the producer's last 16 sequences, for 24 hours after its last write there, or
-        at least six minutes under memory pressure. A later retry is appended again.
+        at least three minutes under memory pressure. A later retry is appended again.
       type: string
     TopicName:
       description: Must not be `.` or `..`. `__consumer_offsets` is read-only, and the names of Kafka's other internal topics are reserved.
