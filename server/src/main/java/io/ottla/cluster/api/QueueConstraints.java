@@ -157,7 +157,9 @@ public final class QueueConstraints {
       ServingCluster cluster, List<SegmentSummary> segments, long maxAgeMs, long maxBytes) {
     long remainingBytes = segments.stream().mapToLong(SegmentSummary::sizeBytes).sum();
     for (SegmentSummary segment : segments) {
-      long ageMs = cluster.clock().ageMs(segment.lastAppendTimeMs()) + EXPIRY_MARGIN_MS;
+      // Includes unconfirmed downtime, which is about to count.
+      long originMs = cluster.clock().ageOriginMs(segment.lastAppendTimeMs());
+      long ageMs = cluster.clock().millis() - originMs + EXPIRY_MARGIN_MS;
       if (ageMs <= maxAgeMs && remainingBytes <= maxBytes) {
         return segment.baseOffset();
       }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
@@ -19,6 +20,7 @@ final class QuorumClock implements TimeSource {
   private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final TimeSource localClock;
+  private final IntSupplier nodeCount;
   private final Supplier<List<PeerTime>> peerTimes;
   private final LongPredicate expectsPeerTimesSince;
 
@@ -44,9 +46,11 @@ final class QuorumClock implements TimeSource {
    */
   QuorumClock(
       InstantSource localClock,
+      IntSupplier nodeCount,
       Supplier<List<PeerTime>> peerTimes,
       LongPredicate expectsPeerTimesSince) {
     this.localClock = TimeSource.of(localClock);
+    this.nodeCount = nodeCount;
     this.peerTimes = peerTimes;
     this.expectsPeerTimesSince = expectsPeerTimesSince;
     this.lastReading = read(this.localClock);
@@ -79,6 +83,11 @@ final class QuorumClock implements TimeSource {
       lastReading = reading;
       return lastStepNanos;
     }
+  }
+
+  @Override
+  public boolean hasQuorum() {
+    return peerTimes.get().size() + 1 > nodeCount.getAsInt() / 2;
   }
 
   @Override

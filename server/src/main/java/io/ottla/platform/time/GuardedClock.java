@@ -24,6 +24,8 @@ import org.slf4j.LoggerFactory;
  * length, and for at least ten minutes. If the wall clock meanwhile falls more than one minute
  * behind the monotonic clock, the gap is invalidated and never counts.
  *
+ * <p>Until the wall clock {@linkplain TimeSource#hasQuorum has a quorum}, no downtime is added.
+ *
  * <p>Without a history, all time before startup is a single gap, whose length is measured from the
  * timestamp passed to {@link #ageMs}.
  *
@@ -42,7 +44,8 @@ import org.slf4j.LoggerFactory;
  *
  * <h2>Threads</h2>
  *
- * Thread-safe. The lock guards {@code gaps}, {@code expectedSkewMs} and writes of {@code origin}.
+ * Thread-safe. The lock guards {@code gaps}, {@code beforeDowntime}, {@code expectedSkewMs} and
+ * writes of {@code origin}.
  */
 public final class GuardedClock implements InstantSource {
   private static final Logger LOG = LoggerFactory.getLogger(GuardedClock.class);
@@ -66,6 +69,9 @@ public final class GuardedClock implements InstantSource {
 
   /** How far the wall clock is ahead if the gaps that are still valid were measured correctly. */
   private long expectedSkewMs;
+
+  /** The state of the previous process, while the downtime since then has yet to be added. */
+  private Optional<ClockHistory> beforeDowntime = Optional.empty();
 
   /** The guarded time at a reading of the monotonic clock. No gap ends after it. */
   private record Origin(long guardedMs, long nanos) {}
@@ -105,6 +111,7 @@ public final class GuardedClock implements InstantSource {
       Optional<ClockHistory> history,
       List<Gap> backupPeriods,
       OptionalLong peerMs) {
+    boolean hasQuorum = time.hasQuorum();
     // Any time between these two readings would become a permanent lag.
     long wallMs = time.millis();
     long startNanos = time.nanoTime();
@@ -119,7 +126,8 @@ public final class GuardedClock implements InstantSource {
     if (Math.abs(startMs - wallMs) <= TOLERANCE_MS) {
       startMs = Math.max(previous.guardedMs(), wallMs);
     }
-    startMs = Math.clamp(peerMs.orElse(startMs), previous.guardedMs(), startMs);
+    long measuredMs = startMs;
+    startMs = Math.clamp(peerMs.orElse(hasQuorum ? startMs : 0), previous.guardedMs(), startMs);
     List<Gap> gaps = new ArrayList<>(previous.gaps());
     if (downtimeMs < -TOLERANCE_MS) {
       LOG.warn(
@@ -133,8 +141,24 @@ public final class GuardedClock implements InstantSource {
     }
     var clock =
         new GuardedClock(time, startNanos, wallMs, startMs, mergeExcessGaps(gaps), backupPeriods);
+    // This node or a peer may add the downtime later, which must not look like a step back.
+    clock.expectedSkewMs = wallMs - measuredMs;
+    clock.beforeDowntime = hasQuorum || peerMs.isPresent() ? Optional.empty() : history;
     peerMs.ifPresent(clock::catchUpTo);
     return clock;
+  }
+
+  /** Adds the downtime that could not be measured at startup, once the wall clock has a quorum. */
+  void addDeferredDowntime() {
+    if (!time.hasQuorum()) {
+      return;
+    }
+    long wallMs = time.millis();
+    synchronized (lock) {
+      beforeDowntime.ifPresent(
+          previous -> catchUpTo(previous.guardedMs() + wallMs - previous.wallMs()));
+      beforeDowntime = Optional.empty();
+    }
   }
 
   private static Gap invalidate(Gap gap) {
@@ -331,6 +355,11 @@ public final class GuardedClock implements InstantSource {
      */
     default long confirmedMillis() {
       return millis();
+    }
+
+    /** Returns whether {@link #millis} is based on the clocks of a majority of the nodes. */
+    default boolean hasQuorum() {
+      return true;
     }
 
     /**

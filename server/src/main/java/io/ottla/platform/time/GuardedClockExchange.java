@@ -74,6 +74,7 @@ public final class GuardedClockExchange {
       timesMs.put(new UUID(report.getLong(), report.getLong()), report.getLong());
     }
     reportsByPeer.put(peer, new Report(timesMs, System.nanoTime()));
+    clocksByCluster.values().forEach(GuardedClock::addDeferredDowntime);
     clocksByCluster.forEach(
         (id, clock) -> clock.catchUpTo(timesMs.getOrDefault(id, Long.MIN_VALUE)));
   }

@@ -32,7 +32,10 @@ final class JobUpdate {
     this.command = command;
     this.jobState = current.state();
     this.job = current.range();
-    this.dueMs = Math.max(view.nowMs, command.dueMs());
+    this.dueMs =
+        command.dueMs() > view.nowMs
+            ? command.dueMs()
+            : QueueState.undelayedDueMs(state.waitingAfter(job.deliveries()), view.nowMs);
   }
 
   /** Returns the update, or empty if the job's state does not allow the command. */
@@ -58,7 +61,7 @@ final class JobUpdate {
   }
 
   private boolean overridesOtherTime() {
-    return dueMs < command.publishedDueMs() || (job.deliveries() > 0 && dueMs > view.nowMs);
+    return dueMs < command.publishedDueMs();
   }
 
   ChangeJobResult apply() {
@@ -86,9 +89,9 @@ final class JobUpdate {
 
   private void reschedule() {
     if (overridesOtherTime()) {
-      long untilMs = Math.max(dueMs, command.publishedDueMs());
       state.expedited.remove(job.first(), job.end());
-      state.expedited.add(DeliveryRange.unleased(job.first(), job.end(), 0, untilMs));
+      state.expedited.add(
+          DeliveryRange.unleased(job.first(), job.end(), 0, command.publishedDueMs()));
     }
     ExpiredLease expired = mayHaveCrashedItsWorker() ? ExpiredLease.REVOKED : ExpiredLease.NONE;
     var updated =

@@ -85,7 +85,7 @@ final class LeasedRangeSet {
 
   /** Replaces the expiry time and the take time of each range. */
   void replaceTimes(LongUnaryOperator newTimeMs) {
-    takeTimes.replaceDueTimes(range -> newTimeMs.applyAsLong(range.dueMs()));
+    takeTimes.replaceAll(range -> range.withDueMs(newTimeMs.applyAsLong(range.dueMs())));
     for (DeliveryRange range : List.copyOf(byOffset.values())) {
       DeliveryRange moved = range.withDueMs(newTimeMs.applyAsLong(range.dueMs()));
       byDue.put(moved, byDue.remove(range));

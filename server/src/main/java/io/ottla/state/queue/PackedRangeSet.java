@@ -20,7 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,7 +62,7 @@ final class PackedRangeSet {
   private static final int HAS_EXPIRED_LEASE = 4;
   private static final int FLAG_BITS = 3;
 
-  /** The number of ranges that {@link #replaceDueTimes} decodes at once. */
+  /** The number of ranges that {@link #replaceAll} decodes at once. */
   private static final int RANGES_PER_REPLACEMENT = 1000;
 
   private static final DeliveryRange PAGE_START = DeliveryRange.unleased(0, 0, 0, 0);
@@ -207,13 +207,13 @@ final class PackedRangeSet {
     return slices;
   }
 
-  /** Gives each range a new due time. */
-  void replaceDueTimes(ToLongFunction<DeliveryRange> newDueMs) {
+  /** Replaces each range with another that has the same offsets. */
+  void replaceAll(UnaryOperator<DeliveryRange> replacement) {
     List<DeliveryRange> ranges = within(0, QueueState.NEVER, RANGES_PER_REPLACEMENT);
     while (!ranges.isEmpty()) {
       long end = ranges.getLast().end();
       remove(ranges.getFirst().first(), end);
-      addAll(ranges.stream().map(range -> range.withDueMs(newDueMs.applyAsLong(range))).toList());
+      addAll(ranges.stream().map(replacement).toList());
       ranges = within(end, QueueState.NEVER, RANGES_PER_REPLACEMENT);
     }
   }
@@ -253,6 +253,21 @@ final class PackedRangeSet {
       }
     }
     return due;
+  }
+
+  /** Returns whether a due time other than 0 has passed. */
+  boolean hasPassedDueTime(long nowMs) {
+    for (Page page : index.byDue.values()) {
+      if (page.firstDue.dueMs() > nowMs) {
+        break;
+      }
+      if (page.lastDueMs > 0
+          && page.ranges().stream()
+              .anyMatch(range -> range.dueMs() > 0 && range.dueMs() <= nowMs)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Counts the events below an offset that are due after a time. */

@@ -242,11 +242,11 @@ final class QueueScan {
     hasUnadmittedEvents &= pendingEvents() > 0;
     List<DeliveryRange> deliverable = new ArrayList<>();
     List<DeliveryRange> waiting = new ArrayList<>();
+    long admissionMs = QueueState.undelayedDueMs(state.untried, nowMs);
+    admissionMs -= admissionMs % ADMISSION_TIME_UNIT_MS;
     for (Match match : matches) {
-      long dueMs =
-          Math.max(
-              state.takeDueTime(match.offset(), match.dueMs()),
-              nowMs - nowMs % ADMISSION_TIME_UNIT_MS);
+      long ownDueMs = state.takeDueTime(match.offset(), match.dueMs());
+      long dueMs = Math.max(ownDueMs, admissionMs);
       DeliveryRange event = DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, dueMs);
       if (match.dueMs() == Scan.CORRUPT) {
         state.deadLetter(event, QueueState.CORRUPTION_REASON);

@@ -19,6 +19,7 @@ class QuorumClockTest {
     InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(localMs));
     return new QuorumClock(
             clock,
+            () -> 3,
             () -> Stream.of(peerTimesMs).map(ms -> new PeerTime(ms, ms)).toList(),
             _ -> false)
         .millis();
@@ -26,12 +27,21 @@ class QuorumClockTest {
 
   /** A clock that lags turns a delay into a due time that is too early. */
   @Test
+  void aQuorumNeedsTheClocksOfAMajority() {
+    List<PeerTime> onePeer = List.of(new PeerTime(NOW_MS, NOW_MS));
+
+    assertThat(new QuorumClock(Instant::now, () -> 3, List::of, _ -> false).hasQuorum()).isFalse();
+    assertThat(new QuorumClock(Instant::now, () -> 3, () -> onePeer, _ -> false).hasQuorum())
+        .isTrue();
+  }
+
+  @Test
   void slowResponsesDoNotSetACorrectClockBack() {
     InstantSource local = InstantSource.fixed(Instant.ofEpochMilli(NOW_MS));
     List<PeerTime> peers =
         List.of(new PeerTime(NOW_MS - 300, NOW_MS + 5), new PeerTime(NOW_MS - 200, NOW_MS + 5));
 
-    assertThat(new QuorumClock(local, () -> peers, _ -> false).millis()).isEqualTo(NOW_MS);
+    assertThat(new QuorumClock(local, () -> 3, () -> peers, _ -> false).millis()).isEqualTo(NOW_MS);
   }
 
   @Test
@@ -42,6 +52,7 @@ class QuorumClockTest {
     var clock =
         new QuorumClock(
             () -> Instant.ofEpochMilli(localMs.get()),
+            () -> 3,
             () -> Collections.nCopies(2, new PeerTime(peerMs.get(), peerMs.get())),
             sinceNanos -> {
               boolean isExpected = heardNanos.get() - sinceNanos < 0;

@@ -123,6 +123,21 @@ class WrongClockTest {
   }
 
   @Test
+  void loweringTheRetentionAfterDowntimeIsRefusedIfJobsWouldExpire() throws IOException {
+    var machine = new Machine(Duration.ZERO, false);
+    try (var server = open(machine, settings())) {
+      createQueue(server.api());
+      publish(server.api(), "'value':'ready'");
+    }
+    skip(Duration.ofHours(10));
+    try (var server = open(machine, settings())) {
+      eventually(() -> server.api().get("/queue/q").ok(200));
+
+      server.api().send("PATCH", "/topic/t", "{\"retention_hours\":2}").ok(409);
+    }
+  }
+
+  @Test
   void aJobIsNotEarlyAfterTheClockHasPassedItsDueTimeAndReturned() throws IOException {
     var machine = new Machine(Duration.ZERO, false);
     try (var server = open(machine, settings())) {

@@ -37,6 +37,12 @@ class GuardedClockTest {
     private long trueMs = START_MS;
     private long skewMs;
     private double drift;
+    private boolean hasQuorum = true;
+
+    @Override
+    public boolean hasQuorum() {
+      return hasQuorum;
+    }
 
     @Override
     public Instant instant() {
@@ -67,6 +73,28 @@ class GuardedClockTest {
 
   private GuardedClock restartFrom(GuardedClock previous) {
     return GuardedClock.start(time, Optional.of(previous.history()));
+  }
+
+  @Test
+  void downtimeIsMeasuredOnlyByAQuorumOfClocks() {
+    GuardedClock stopped = newClock();
+    long stoppedAtMs = stopped.millis();
+    Optional<ClockHistory> history = Optional.of(stopped.history());
+    time.advance(HOUR);
+    time.skewMs = 2 * DAY;
+    time.hasQuorum = false;
+
+    GuardedClock clock = GuardedClock.start(time, history);
+    clock.addDeferredDowntime();
+    assertThat(clock.millis()).isEqualTo(stoppedAtMs);
+
+    time.skewMs = 0;
+    time.hasQuorum = true;
+    clock.addDeferredDowntime();
+    assertThat(clock.millis()).isEqualTo(stoppedAtMs + HOUR);
+    assertThat(clock.ageMs(stoppedAtMs)).isZero();
+    time.advance(10 * MINUTE);
+    assertThat(clock.ageMs(stoppedAtMs)).isEqualTo(HOUR + 10 * MINUTE);
   }
 
   @Test

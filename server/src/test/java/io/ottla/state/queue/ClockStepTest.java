@@ -47,20 +47,76 @@ class ClockStepTest {
   }
 
   @Test
-  void aRetryKeepsItsDelayButARescheduledOneKeepsItsTime() {
+  void aJumpOfTheGuardedClockEndsNoLease() {
     queue.publish(0);
-    queue.publish(0);
+    queue.take(1);
+
+    queue.jumpGuardedClock(8 * HOUR_MS);
+
+    assertThat(queue.query(QueueView::timeUntilDueMs)).isEqualTo(1000);
+  }
+
+  @Test
+  void aJumpAndItsCorrectionMoveNoDueTime() {
+    LongStream.range(0, 3).forEach(_ -> queue.publish(0));
     long lease = queue.take(2).delivered().getFirst().lease();
-    queue.ack(new Ack(AckType.RELEASE, lease, 0, 2, 5000, ""));
-    assertThat(queue.change(1, queue.nowMs + 6000)).isTrue();
+    queue.ack(new Ack(AckType.RELEASE, lease, 0, 1, HOUR_MS, ""));
+    queue.ack(new Ack(AckType.POSTPONE, lease, 1, 2, HOUR_MS, ""));
+    assertThat(queue.change(2, queue.nowMs + HOUR_MS)).isTrue();
+
+    step(96 * HOUR_MS);
+    step(-96 * HOUR_MS);
+
+    queue.advance(HOUR_MS - 1);
+    assertThat(finish()).isEmpty();
+    queue.advance(1);
+    assertThat(finish()).containsExactlyInAnyOrder(0L, 1L, 2L);
+  }
+
+  @Test
+  void jobsWithoutADelayStayDue() {
+    queue.publish(0);
+    queue.publish(queue.nowMs + HOUR_MS);
+    long lease = queue.take(1).delivered().getFirst().lease();
+    queue.ack(new Ack(AckType.RELEASE, lease, 0, 1, 0, ""));
+    assertThat(queue.change(1, queue.nowMs)).isTrue();
 
     step(-HOUR_MS);
 
-    assertThat(queue.query(QueueView::timeUntilDueMs)).isEqualTo(5000);
-    queue.advance(HOUR_MS + 5999);
-    assertThat(finish()).containsExactly(0L);
-    queue.advance(1);
-    assertThat(finish()).containsExactly(1L);
+    assertThat(finish()).containsExactlyInAnyOrder(0L, 1L);
+  }
+
+  @Test
+  void aJobStaysExpeditedUntilItHasFinished() {
+    queue.publish(queue.nowMs + 72 * HOUR_MS);
+    assertThat(queue.change(0, queue.nowMs)).isTrue();
+    step(96 * HOUR_MS);
+    queue.take(0);
+    step(-96 * HOUR_MS);
+
+    var taken = queue.take(1);
+
+    assertThat(taken.expedited()).hasSize(1);
+    queue.ack(new Ack(AckType.ACCEPT, taken.delivered().getFirst().lease(), 0, 1, 0, ""));
+    queue.advance(97 * HOUR_MS);
+    queue.take(0);
+    long expedited = queue.query(view -> view.state.expedited.eventCount());
+    assertThat(expedited).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-HOUR_MS, HOUR_MS})
+  void theTimeLimitOfAnExpiredLeaseKeepsItsLength(long stepMs) {
+    queue.rules = new QueueRules(1000, new RetryPolicy(10, 0, 0), false, 1500);
+    queue.publish(0);
+    long lease = queue.take(1).delivered().getFirst().lease();
+    queue.ack(new Ack(AckType.ABANDON, lease, 0, 1, 5000, ""));
+
+    step(stepMs);
+
+    long deadlineMs =
+        queue.query(view -> view.deadlineMs(view.state.retrying.within(0, 1, 1).getFirst()));
+    assertThat(deadlineMs).isEqualTo(queue.nowMs + 1500);
   }
 
   @Test

@@ -81,6 +81,12 @@ final class JobFixture {
     skewMs += ms;
   }
 
+  /** Advances only the guarded clock, as a restart after a suspension does. */
+  void jumpGuardedClock(long ms) {
+    skewMs -= ms;
+    advance(0);
+  }
+
   private ClockReading now() {
     return new ClockReading(nowMs - skewMs, nowMs);
   }
