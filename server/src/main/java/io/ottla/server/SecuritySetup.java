@@ -5,7 +5,6 @@ import io.ottla.cluster.membership.Nodes;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
-import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
@@ -161,7 +160,7 @@ final class SecuritySetup implements AutoCloseable {
                 key.get(),
                 configuration.find(Settings.TLS_CLIENT_CA),
                 peerFiles(configuration).map(PeerFiles::authorities)),
-            auditLog);
+            auditLog::writeReload);
     resources.add(identity);
     return Optional.of(identity);
   }
@@ -172,7 +171,7 @@ final class SecuritySetup implements AutoCloseable {
       return Optional.empty();
     }
     String host = NodeConfig.parseAddress(configuration.get(Settings.PEER)).getHostString();
-    return Optional.of(PeerTls.open(files.get(), host, auditLog));
+    return Optional.of(PeerTls.open(files.get(), host, auditLog::writeReload));
   }
 
   /** Returns the TLS files for peer connections; empty if they do not use TLS. */
@@ -196,11 +195,7 @@ final class SecuritySetup implements AutoCloseable {
     if (tokenRegistry.isPresent()) {
       tokenRegistry.get().startReloading();
     }
-    if (peerTls.isPresent()) {
-      var task = new RecurringTask("peer-tls-reloader", Duration.ofSeconds(1), peerTls.get()::poll);
-      resources.add(task);
-      task.start(Thread.ofPlatform().daemon());
-    }
+    peerTls.ifPresent(tls -> resources.add(tls.startReloading()));
   }
 
   /** Returns this node's TLS identity for peer connections; empty if they do not use TLS. */

@@ -18,8 +18,8 @@ import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.PeerTls;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
-import io.ottla.security.audit.AuditLog;
 import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.ReloadListener;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
@@ -186,7 +186,7 @@ public final class ProposalBenchmark {
             new PeerFiles(
                 certificate, tlsDirectory.resolve("node-key.pem"), authority.certificate()),
             "127.0.0.1",
-            new AuditLog()));
+            ReloadListener.NONE));
   }
 
   /** Connects all brokers to each other over sockets, and returns the resources to close. */

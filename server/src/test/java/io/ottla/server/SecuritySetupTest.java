@@ -19,11 +19,11 @@ import com.nimbusds.jwt.SignedJWT;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
-import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.Pem;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.TestConfigurations;
@@ -177,7 +177,7 @@ class SecuritySetupTest {
 
       assertThatThrownBy(() -> SecuritySetup.open(configuration).close())
           .hasMessageContaining("could act as nodes");
-      assertThatThrownBy(() -> PeerTls.open(peerFiles, "127.0.0.1", new AuditLog()))
+      assertThatThrownBy(() -> PeerTls.open(peerFiles, "127.0.0.1", ReloadListener.NONE))
           .hasMessageContaining("could act as nodes");
     }
   }

@@ -7,8 +7,8 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.security.audit.AuditLog;
 import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
 import io.ottla.testkit.Api;
@@ -128,7 +128,7 @@ final class WebhooksBench implements Callable<Integer> {
         CertificateAuthority.open(new SystemDisk(), directory)
             .issue("endpoint", List.of("127.0.0.1"));
     var files = new TlsFiles(certificate, directory.resolve("endpoint-key.pem"), Optional.empty());
-    try (TlsIdentity identity = TlsIdentity.start(files, new AuditLog())) {
+    try (TlsIdentity identity = TlsIdentity.start(files, ReloadListener.NONE)) {
       HttpsServer server = HttpsServer.create();
       server.setHttpsConfigurator(new HttpsConfigurator(identity.context()));
       return server;

@@ -1,10 +1,11 @@
 package io.ottla.replication.rpc;
 
-import io.ottla.security.audit.AuditLog;
+import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.security.tls.CertifiedKey;
 import io.ottla.security.tls.ExpiryWarning;
 import io.ottla.security.tls.HostNames;
 import io.ottla.security.tls.Pem;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.SeparateAuthorities;
 import io.ottla.security.tls.WatchedFiles;
 import java.io.IOException;
@@ -78,12 +79,12 @@ public final class PeerTls {
 
   private record Failure(String reason, long nanoTime) {}
 
-  private PeerTls(PeerFiles files, String host, AuditLog auditLog) {
+  private PeerTls(PeerFiles files, String host, ReloadListener listener) {
     this.files = files;
     this.host = host;
     this.watchedFiles =
         new WatchedFiles(
-            List.of(files.certificate(), files.key(), files.authorities()), this::load, auditLog);
+            List.of(files.certificate(), files.key(), files.authorities()), this::load, listener);
   }
 
   /**
@@ -94,14 +95,22 @@ public final class PeerTls {
    * @throws IOException if a file is missing or invalid; the message identifies the file and the
    *     problem
    */
-  public static PeerTls open(PeerFiles files, String host, AuditLog auditLog) throws IOException {
-    PeerTls tls = new PeerTls(files, host, auditLog);
+  public static PeerTls open(PeerFiles files, String host, ReloadListener listener)
+      throws IOException {
+    PeerTls tls = new PeerTls(files, host, listener);
     tls.watchedFiles.load();
     return tls;
   }
 
+  /** Starts a thread that calls {@link #poll} every second, until the result is closed. */
+  public AutoCloseable startReloading() {
+    var task = new RecurringTask("peer-tls-reloader", Duration.ofSeconds(1), this::poll);
+    task.start(Thread.ofPlatform().daemon());
+    return task;
+  }
+
   /** Reloads the files if they have changed. Only one thread may call this. */
-  public void poll() {
+  void poll() {
     watchedFiles.poll();
     expiryWarning.logDaily(expiresAt(), Instant.now());
   }

@@ -1,7 +1,6 @@
 package io.ottla.security.tls;
 
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.security.audit.AuditLog;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -44,7 +43,7 @@ public final class TlsIdentity implements AutoCloseable {
       new RecurringTask("tls-reloader", POLL_INTERVAL, this::poll);
   private final ExpiryWarning expiryWarning = new ExpiryWarning("the certificate for clients");
 
-  private TlsIdentity(TlsFiles files, AuditLog auditLog) {
+  private TlsIdentity(TlsFiles files, ReloadListener listener) {
     this.files = files;
     try {
       context = SSLContext.getInstance("TLS");
@@ -53,13 +52,13 @@ public final class TlsIdentity implements AutoCloseable {
       throw new IllegalStateException(e); // available in every JDK
     }
     watchedFiles.add(
-        new WatchedFiles(List.of(files.certificate(), files.key()), this::loadKey, auditLog));
+        new WatchedFiles(List.of(files.certificate(), files.key()), this::loadKey, listener));
     files
         .clientAuthorities()
         .ifPresent(
             file ->
                 watchedFiles.add(
-                    new WatchedFiles(List.of(file), () -> loadAuthorities(file), auditLog)));
+                    new WatchedFiles(List.of(file), () -> loadAuthorities(file), listener)));
   }
 
   /**
@@ -67,15 +66,15 @@ public final class TlsIdentity implements AutoCloseable {
    *
    * @throws IOException if a file is missing or invalid; the message gives the file and the reason
    */
-  public static TlsIdentity start(TlsFiles files, AuditLog auditLog) throws IOException {
-    TlsIdentity identity = load(files, auditLog);
+  public static TlsIdentity start(TlsFiles files, ReloadListener listener) throws IOException {
+    TlsIdentity identity = load(files, listener);
     identity.reloadTask.start(Thread.ofPlatform().daemon());
     return identity;
   }
 
   /** Like {@link #start}, but the files are reloaded only by calls to {@link #poll}. */
-  static TlsIdentity load(TlsFiles files, AuditLog auditLog) throws IOException {
-    TlsIdentity identity = new TlsIdentity(files, auditLog);
+  static TlsIdentity load(TlsFiles files, ReloadListener listener) throws IOException {
+    TlsIdentity identity = new TlsIdentity(files, listener);
     for (WatchedFiles fileSet : identity.watchedFiles) {
       fileSet.load();
     }

@@ -1,6 +1,5 @@
 package io.ottla.security.tls;
 
-import io.ottla.security.audit.AuditLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,14 +12,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Certificate files that are reloaded together when any of them changes. Each switch and each
- * rejection is audited. One thread at a time may load them; any may call {@link #isRejected}.
+ * rejection is reported. One thread at a time may load them; any may call {@link #isRejected}.
  */
 public final class WatchedFiles {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedFiles.class);
 
   private final List<Path> files;
   private final Loader loader;
-  private final AuditLog auditLog;
+  private final ReloadListener listener;
 
   /** The modification times of the files at the last successful load. */
   private List<FileTime> loadedModifiedTimes = List.of();
@@ -44,10 +43,10 @@ public final class WatchedFiles {
    *
    * @param files the first one names the set in the logs
    */
-  public WatchedFiles(List<Path> files, Loader loader, AuditLog auditLog) {
+  public WatchedFiles(List<Path> files, Loader loader, ReloadListener listener) {
     this.files = List.copyOf(files);
     this.loader = loader;
-    this.auditLog = auditLog;
+    this.listener = listener;
   }
 
   /**
@@ -66,7 +65,7 @@ public final class WatchedFiles {
     Map<String, String> contents = loader.load();
     LOG.info("loaded certificates: file={} contents={}", files.getFirst(), contents);
     if (!loadedModifiedTimes.isEmpty()) {
-      auditLog.writeReload(files.getFirst(), contents, "");
+      listener.onReload(files.getFirst(), contents, "");
     }
     loadedModifiedTimes = modifiedTimes;
   }
@@ -83,7 +82,7 @@ public final class WatchedFiles {
             "failed to reload certificates, keeping the previous ones: file={} error={}",
             files.getFirst(),
             lastLoggedError);
-        auditLog.writeReload(files.getFirst(), Map.of("reason", lastLoggedError), "invalid_file");
+        listener.onReload(files.getFirst(), Map.of("reason", lastLoggedError), "invalid_file");
       }
     }
   }

@@ -11,8 +11,8 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.remote.FaultyProxy;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
-import io.ottla.security.audit.AuditLog;
 import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
@@ -71,7 +71,7 @@ class SlowNodesTest {
                 directory.resolve("node-key.pem"),
                 authority.certificate()),
             "127.0.0.1",
-            new AuditLog());
+            ReloadListener.NONE);
     ports = FreePorts.find(3);
     for (int port : ports) {
       proxies.add(new FaultyProxy(() -> new InetSocketAddress("localhost", port)));

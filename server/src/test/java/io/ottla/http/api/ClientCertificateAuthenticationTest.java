@@ -13,6 +13,7 @@ import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
@@ -72,7 +73,7 @@ class ClientCertificateAuthenticationTest {
                 certificate,
                 certificate.resolveSibling("server-key.pem"),
                 Optional.of(trustedCaFile)),
-            new AuditLog());
+            ReloadListener.NONE);
     ClientCertificates certificates =
         new ClientCertificates(
             identity.clientAuthorities(),

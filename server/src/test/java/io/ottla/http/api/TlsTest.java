@@ -11,6 +11,7 @@ import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.HostNames;
 import io.ottla.security.tls.Pem;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
@@ -53,7 +54,7 @@ class TlsTest {
     Path certsDirectory = directory.resolve("certs");
     authority = TestCertificates.copyTo(certsDirectory);
     certificate = certsDirectory.resolve("server.pem");
-    identity = TlsIdentity.start(tlsFiles(), new AuditLog());
+    identity = TlsIdentity.start(tlsFiles(), ReloadListener.NONE);
     server =
         EmbeddedDeployment.open(
             directory.resolve("data"),
@@ -186,13 +187,13 @@ class TlsTest {
     assertThatThrownBy(
             () ->
                 TlsIdentity.start(
-                    new TlsFiles(certificate, otherKey, Optional.empty()), new AuditLog()))
+                    new TlsFiles(certificate, otherKey, Optional.empty()), ReloadListener.NONE))
         .hasMessageContaining("does not match the certificate of CN=server");
     Path missing = directory.resolve("missing.pem");
     assertThatThrownBy(
             () ->
                 TlsIdentity.start(
-                    new TlsFiles(missing, otherKey, Optional.empty()), new AuditLog()))
+                    new TlsFiles(missing, otherKey, Optional.empty()), ReloadListener.NONE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("missing.pem");
   }

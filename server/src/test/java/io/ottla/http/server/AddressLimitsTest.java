@@ -16,6 +16,7 @@ import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
@@ -237,7 +238,7 @@ class AddressLimitsTest {
     return TlsIdentity.start(
         new TlsFiles(
             directory.resolve("server.pem"), directory.resolve("server-key.pem"), Optional.empty()),
-        new AuditLog());
+        ReloadListener.NONE);
   }
 
   /** Returns whether the server has closed a connection. It must not have sent anything. */

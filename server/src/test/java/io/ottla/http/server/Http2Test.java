@@ -29,6 +29,7 @@ import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
@@ -107,7 +108,7 @@ class Http2Test {
                 directory.resolve("server.pem"),
                 directory.resolve("server-key.pem"),
                 Optional.empty()),
-            new AuditLog());
+            ReloadListener.NONE);
     context = RawHttp2.trusting(authority);
   }
 

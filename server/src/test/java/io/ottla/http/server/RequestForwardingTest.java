@@ -21,6 +21,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.rpc.PeerConnection;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
@@ -88,7 +89,7 @@ class RequestForwardingTest {
               directory.resolve("server.pem"),
               directory.resolve("server-key.pem"),
               Optional.empty());
-      tls = Optional.of(TlsIdentity.start(files, new AuditLog()));
+      tls = Optional.of(TlsIdentity.start(files, ReloadListener.NONE));
     }
     List<String> joinAddresses = new ArrayList<>();
     for (int port : FreePorts.find(NODE_COUNT)) {

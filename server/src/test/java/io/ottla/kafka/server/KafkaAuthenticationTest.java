@@ -15,6 +15,7 @@ import io.ottla.security.authentication.ClientCertificates;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
@@ -82,7 +83,7 @@ class KafkaAuthenticationTest {
         TlsIdentity.start(
             new TlsFiles(
                 certificate, certificate.resolveSibling("server-key.pem"), Optional.of(trusted)),
-            new AuditLog());
+            ReloadListener.NONE);
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());
     createToken("first");

@@ -10,6 +10,7 @@ import io.ottla.security.audit.AuditEntry;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.tls.CertificateAuthority;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -94,7 +95,7 @@ class PeerTlsTest {
             Files.copy(
                 certificateDirectory.resolve("server-key.pem"), directory.resolve("own-key.pem")),
             Files.copy(clientFiles.authorities(), directory.resolve("ca.pem")));
-    serverTls = PeerTls.open(serverFiles, "127.0.0.1", auditLog);
+    serverTls = PeerTls.open(serverFiles, "127.0.0.1", auditLog::writeReload);
     server = PeerServer.start(ephemeralAddress(), Optional.of(serverTls));
     server.register("echo", new EchoService());
   }
@@ -117,7 +118,7 @@ class PeerTlsTest {
   }
 
   private static PeerTls openClient(PeerFiles files) throws IOException {
-    return PeerTls.open(files, "10.0.0.7", new AuditLog());
+    return PeerTls.open(files, "10.0.0.7", ReloadListener.NONE);
   }
 
   private void call(PeerTls clientTls) throws IOException {
@@ -216,7 +217,7 @@ class PeerTlsTest {
 
       call(clientTls);
       assertThat(serverTls.warnings()).singleElement().asString().contains("were not loaded");
-      assertThatThrownBy(() -> PeerTls.open(serverFiles, "127.0.0.1", auditLog))
+      assertThatThrownBy(() -> PeerTls.open(serverFiles, "127.0.0.1", auditLog::writeReload))
           .hasMessageContaining("own.pem");
     }
     install(serverFiles.certificate(), "half a certif");

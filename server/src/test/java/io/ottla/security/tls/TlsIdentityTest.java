@@ -2,7 +2,6 @@ package io.ottla.security.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.security.audit.AuditLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +38,7 @@ class TlsIdentityTest {
     Path certificate = directory.resolve("server.pem");
     Path key = directory.resolve("server-key.pem");
     try (TlsIdentity identity =
-        TlsIdentity.load(new TlsFiles(certificate, key, Optional.empty()), new AuditLog())) {
+        TlsIdentity.load(new TlsFiles(certificate, key, Optional.empty()), ReloadListener.NONE)) {
       HostNames original = identity.names();
 
       overwrite(certificate, "no certificate");

@@ -2,7 +2,7 @@ package io.ottla.service.webhook;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.ottla.security.audit.AuditLog;
+import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
 import java.io.BufferedReader;
@@ -52,7 +52,7 @@ final class ScriptedEndpoint implements AutoCloseable {
     var files =
         new TlsFiles(
             directory.resolve("server.pem"), directory.resolve("server-key.pem"), Optional.empty());
-    try (TlsIdentity identity = TlsIdentity.start(files, new AuditLog())) {
+    try (TlsIdentity identity = TlsIdentity.start(files, ReloadListener.NONE)) {
       return identity.context();
     }
   }
