@@ -173,7 +173,7 @@ public final class QueueConstraints {
     return ServiceError.of(
             ErrorCode.DELAY_EXCEEDS_RETENTION,
             ("an event of topic %s %s: set %s to at least %d, wait until the event is due, or"
-                    + " delete it with DELETE /topic/%s/events?partition=P&before=OFFSET&force=true")
+                 + " delete it with DELETE /topic/%s/events?partition=P&before=OFFSET&force=true")
                 .formatted(topic.name(), conflict, setting, minimum, topic.name()))
         .inField(setting);
   }

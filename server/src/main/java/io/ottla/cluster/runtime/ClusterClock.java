@@ -116,7 +116,8 @@ final class ClusterClock implements AutoCloseable {
       lastReading = reading;
       if (stepMs != 0) {
         LOG.warn(
-            "wall clock was set or the machine was suspended; due times follow the wall clock, and ages do not: cluster={} stepMs={}",
+            "wall clock was set or the machine was suspended; due times follow the wall clock, and"
+                + " ages do not: cluster={} stepMs={}",
             identity.name(),
             stepMs);
       }

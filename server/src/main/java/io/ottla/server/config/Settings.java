@@ -237,8 +237,8 @@ public final class Settings {
           "peer_listen",
           STABLE,
           ValueType.text(),
-          "The address on which this node listens for other nodes, such as 0.0.0.0:9091. By default,"
-              + " that of peer.");
+          "The address on which this node listens for other nodes, such as 0.0.0.0:9091. By"
+              + " default, that of peer.");
   public static final Setting<List<String>> JOIN =
       defineOptional(
           "join",

@@ -99,7 +99,8 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
           "was cancelled, and this event is a retry: to replace the job, send another timestamp";
     } else {
       explanation =
-          "was cancelled in one queue, but another queue still has it: cancel it there too, or use another id";
+          "was cancelled in one queue, but another queue still has it: cancel it there too, or use"
+              + " another id";
     }
     return ServiceError.of(
             ErrorCode.ID_REUSED,
