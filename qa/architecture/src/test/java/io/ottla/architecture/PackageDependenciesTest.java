@@ -65,7 +65,7 @@ class PackageDependenciesTest {
           allow("storage.catalog"),
           allow("storage.bucket", "platform.concurrent platform.disk"),
           allow("replication", "platform.concurrent platform.disk platform.metrics platform.time"),
-          allow("replication.rpc", "platform.json platform.memory security"),
+          allow("replication.rpc", "platform.concurrent platform.json platform.memory security"),
           allow("content.filter", "platform.memory platform.result storage.record content.schema"),
           allow("content.schema", "platform.memory"),
           allow("state.limit", "platform.result"),
