@@ -21,6 +21,7 @@ for_each_step() {
   "$step" tests-kafka "${tests[@]}" -Dit.test='io/ottla/system/kafka/*IT,!*ExactlyOnceIT'
   "$step" tests-torture "${tests[@]}" -Dit.test='io/ottla/torture/**/*IT,!BankIT,!SeededBugsIT'
   "$step" guides "${tests[@]}" -Dit.test=DocumentsIT
+  "$step" runbook "${tests[@]}" -Dit.test='io/ottla/system/runbook/*IT'
   "$step" ageing "${tests[@]}" -Dit.test=AgeingIT
   "$step" scale-out "${tests[@]}" -Dit.test=ScaleOutIT
   "$step" state-limits "${tests[@]}" -Dit.test=StateLimitsIT

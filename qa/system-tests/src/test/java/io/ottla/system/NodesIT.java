@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -32,10 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/**
- * Tests a deployment of three local processes under node failures, restarts, disk loss and
- * corruption.
- */
+/** Tests a deployment of three local processes under node failures, restarts and corruption. */
 @Tag("soak")
 class NodesIT {
   private static final int NODES = 3;
@@ -147,34 +143,6 @@ class NodesIT {
     injectFaultUnderLoad(controller, () -> nodes.node(controller).kill());
 
     nodes.restart(controller);
-    assertAllNodesHaveAllEvents();
-  }
-
-  @Test
-  void nodeReplacedAfterDiskLossRecoversAllEvents() throws Exception {
-    int lostNode = findController() % NODES + 1;
-    injectFaultUnderLoad(
-        lostNode,
-        () -> {
-          nodes.node(lostNode).kill();
-          deleteTree(directory.resolve("node-" + lostNode).resolve("data"));
-          CompletableFuture<Void> restart =
-              CompletableFuture.runAsync(
-                  () -> {
-                    try {
-                      nodes.restart(lostNode);
-                    } catch (IOException | InterruptedException e) {
-                      throw new IllegalStateException(e);
-                    }
-                  });
-          try (Api api = api(lostNode % NODES + 1)) {
-            Awaitility.await()
-                .until(
-                    () -> api.post("/node/" + lostNode + "/replace", Api.object()).status() == 200);
-          }
-          restart.join();
-        });
-
     assertAllNodesHaveAllEvents();
   }
 
@@ -315,14 +283,6 @@ class NodesIT {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    }
-  }
-
-  private static void deleteTree(Path root) throws IOException {
-    try (var paths = Files.walk(root)) {
-      for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
     }
   }
 }

@@ -4,17 +4,19 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 
 /**
- * Runs the packaged server and its offline commands as subprocesses.
+ * Runs the packaged server, its offline commands and the CLI as subprocesses.
  *
  * @param directory the working directory, which also holds the logs and the data directory
  */
@@ -98,17 +100,37 @@ public record TestServer(Path directory) {
     return runUntilExit("io.ottla.server.ConfigMain", arguments);
   }
 
+  /** Runs a command of the CLI, with additional environment variables. */
+  public ProcessResult cli(Map<String, String> environment, List<String> arguments)
+      throws IOException, InterruptedException {
+    Path target = Path.of("../../cli/target").toAbsolutePath();
+    String classPath =
+        target.resolve("ottla-cli.jar") + File.pathSeparator + target.resolve("lib") + "/*";
+    List<String> javaArguments =
+        new ArrayList<>(List.of("-XX:TieredStopAtLevel=1", "-cp", classPath, "io.ottla.cli.Main"));
+    javaArguments.addAll(arguments);
+    return runJava(environment, javaArguments);
+  }
+
   private ProcessResult runUntilExit(String mainClass, String... arguments)
       throws IOException, InterruptedException {
     ServerProcess.Command base = command(arguments);
+    List<String> javaArguments = new ArrayList<>(base.jvmOptions());
+    javaArguments.addAll(List.of("-cp", base.classPath(), mainClass));
+    javaArguments.addAll(base.arguments());
+    return runJava(Map.of(), javaArguments);
+  }
+
+  private ProcessResult runJava(Map<String, String> environment, List<String> arguments)
+      throws IOException, InterruptedException {
     Path log = Files.createTempFile(directory, "run-", ".log");
     List<String> commandLine = new ArrayList<>();
     commandLine.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    commandLine.addAll(base.jvmOptions());
-    commandLine.addAll(List.of("-cp", base.classPath(), mainClass));
-    commandLine.addAll(base.arguments());
+    commandLine.addAll(arguments);
+    var builder = new ProcessBuilder(commandLine);
+    builder.environment().putAll(environment);
     Process process =
-        new ProcessBuilder(commandLine)
+        builder
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .redirectOutput(log.toFile())
