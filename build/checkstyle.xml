@@ -14,4 +14,5 @@
   <module name="SuppressionSingleFilter"><property name="files" value="[\\/]src[\\/]test[\\/]"/><property name="checks" value="JavadocPackage"/></module>
   <module name="RegexpSingleline"><property name="fileExtensions" value="java"/><property name="format" value="static final [\w.]*Logger (?!LOG )"/><property name="message" value="a logger must be named LOG"/></module>
   <module name="RegexpSingleline"><property name="fileExtensions" value="java"/><property name="format" value="^import .*\*;"/><property name="message" value="wildcard imports are not allowed"/></module>
+  <module name="RegexpSingleline"><property name="fileExtensions" value="java"/><property name="format" value="\.ignoreException\("/><property name="message" value="use ignoreExceptionsInstanceOf, which also matches subclasses"/></module>
 </module>

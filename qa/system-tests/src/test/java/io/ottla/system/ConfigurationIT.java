@@ -182,7 +182,7 @@ class ConfigurationIT {
   private static Socket awaitConnection(ServerProcess server) {
     // A server that is still cold may take longer than the grace period of a new connection.
     return await()
-        .ignoreException(SocketException.class)
+        .ignoreExceptionsInstanceOf(SocketException.class)
         .until(() -> tryConnect(server), Optional::isPresent)
         .orElseThrow();
   }

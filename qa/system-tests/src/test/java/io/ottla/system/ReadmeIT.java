@@ -126,7 +126,7 @@ class ReadmeIT {
     for (int broker = 1; broker <= 3; broker++) {
       Path catalog = fixture.dataDirectory().resolve("main/broker-" + broker + "/catalog.db");
       await()
-          .ignoreException(SQLException.class)
+          .ignoreExceptionsInstanceOf(SQLException.class)
           .untilAsserted(() -> assertThat(select(catalog, query)).containsExactly(3L));
     }
   }

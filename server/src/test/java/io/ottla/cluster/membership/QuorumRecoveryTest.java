@@ -155,7 +155,8 @@ class QuorumRecoveryTest {
     }
     start(1, 2, 3);
     await()
-        .ignoreException(CommandRejectedException.class) // while an election is still expected
+        .ignoreExceptionsInstanceOf(
+            CommandRejectedException.class) // while an election is still expected
         .until(() -> recovery(1).plan(Set.of()).lost().isEmpty());
 
     recovery(1).execute(Set.of());

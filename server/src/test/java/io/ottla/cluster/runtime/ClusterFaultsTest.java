@@ -193,7 +193,7 @@ class ClusterFaultsTest {
    */
   private static void awaitEqualReplicas(TestDeployment deployment) {
     await()
-        .ignoreException(UncheckedIOException.class)
+        .ignoreExceptionsInstanceOf(UncheckedIOException.class)
         .untilAsserted(() -> assertEqualReplicas(deployment));
   }
 

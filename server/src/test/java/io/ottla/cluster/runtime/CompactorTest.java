@@ -377,7 +377,7 @@ class CompactorTest {
 
   private static void awaitEqualFiles(TestDeployment deployment) {
     await()
-        .ignoreException(UncheckedIOException.class)
+        .ignoreExceptionsInstanceOf(UncheckedIOException.class)
         .untilAsserted(() -> assertEqualFiles(deployment));
   }
 

@@ -246,7 +246,7 @@ class FullDiskTest {
       // Publishing fails, but reads and deletions still work. Retry them, because a broker may be
       // restarting with the space freed by its ballast.
       await()
-          .ignoreException(NoSuchElementException.class)
+          .ignoreExceptionsInstanceOf(NoSuchElementException.class)
           .untilAsserted(() -> assertThat(readAll(deployment)).containsAllEntriesOf(acked));
       await()
           .until(

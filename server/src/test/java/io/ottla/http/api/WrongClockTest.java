@@ -311,7 +311,7 @@ class WrongClockTest {
 
     assertIsNow(
         await()
-            .ignoreException(SQLException.class) // its tables may not exist yet
+            .ignoreExceptionsInstanceOf(SQLException.class) // its tables may not exist yet
             .until(this::commitTimeInCatalog, Optional::isPresent)
             .orElseThrow());
   }
