@@ -133,12 +133,12 @@ test('the Node client', async (suite) => {
 
   for (const mayBeStored of [false, true]) {
     await it(`replaces a refused sequence by ids unless it may be stored: ${mayBeStored}`, async ({ t, topic, proxy }) => {
-      const refusal = { code: 'too_many_producers', status: 429, retriable: true, may_be_appended: false };
+      const rejection = { code: 'too_many_producers', status: 429, retriable: true, may_be_appended: false };
       let posts = 0;
       const gateway = await serve(t, async (request, response) => {
         const body = await buffer(request);
         if (++posts === (mayBeStored ? 2 : 1)) {
-          return response.writeHead(429, { 'Content-Type': 'application/problem+json' }).end(JSON.stringify(refusal));
+          return response.writeHead(429, { 'Content-Type': 'application/problem+json' }).end(JSON.stringify(rejection));
         }
         const upstream = await fetch(proxy.url + request.url, { method: 'POST', body }).catch(() => undefined);
         if (!upstream) return response.destroy();

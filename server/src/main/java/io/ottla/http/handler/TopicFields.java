@@ -101,8 +101,8 @@ final class TopicFields {
     OptionalLong minIdWindowMs =
         fields.longInteger(
             "min_id_window_ms",
-            TopicConfig.SHORTEST_ID_WINDOW_MS,
-            TopicConfig.LONGEST_ID_WINDOW_MS);
+            TopicConfig.MIN_ID_WINDOW_LOWER_BOUND_MS,
+            TopicConfig.MAX_ID_WINDOW_MS);
     OptionalInt replicas = fields.integer("replication_factor", 1, ClusterLayout.MAX_REPLICAS);
     return config ->
         config

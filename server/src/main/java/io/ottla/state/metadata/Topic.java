@@ -120,11 +120,11 @@ public record Topic(
    */
   public long maxIdWindowMs(long nowMs) {
     return expansions.size() < MAX_EXPANSIONS
-        ? TopicConfig.LONGEST_ID_WINDOW_MS
+        ? TopicConfig.MAX_ID_WINDOW_MS
         : Math.clamp(
             nowMs - expansions.getFirst().timeMs(),
             config.minIdWindowMs(),
-            TopicConfig.LONGEST_ID_WINDOW_MS);
+            TopicConfig.MAX_ID_WINDOW_MS);
   }
 
   /** Returns the number of partitions. */

@@ -167,7 +167,7 @@ public enum TopicSetting {
       STABLE,
       APPLIED,
       TopicConfig.DEFAULT_MIN_ID_WINDOW_MS,
-      intBetween(TopicConfig.SHORTEST_ID_WINDOW_MS, TopicConfig.LONGEST_ID_WINDOW_MS),
+      intBetween(TopicConfig.MIN_ID_WINDOW_LOWER_BOUND_MS, TopicConfig.MAX_ID_WINDOW_MS),
       Origin.OTTLA);
 
   /** What a setting does in Ottla. */

@@ -36,7 +36,7 @@ public final class IdWindow {
   public static final int HEAP_BYTES_PER_ID = 50;
 
   /** How long ids are retained if memory allows: 24 hours. */
-  public static final long MAX_AGE_MS = TopicConfig.LONGEST_ID_WINDOW_MS;
+  public static final long MAX_AGE_MS = TopicConfig.MAX_ID_WINDOW_MS;
 
   private static final int ID_BYTES = 5 * Long.BYTES;
   private static final int IDS_PER_BLOCK = 16;

@@ -11,7 +11,7 @@ final class ElectionGate {
 
   /**
    * Returns whether a follower becomes a candidate now. This is the last condition that its timer
-   * checks, under the replica's lock. A refusal changes neither the term nor the known leader.
+   * checks, under the replica's lock. If false, the term and the known leader are unchanged.
    */
   static boolean allowsElection(RaftServerImpl replica) {
     if (!replica.isRunning()) {
