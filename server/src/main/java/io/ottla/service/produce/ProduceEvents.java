@@ -19,9 +19,9 @@ import io.ottla.state.datagroup.CommandResult.SequenceExists;
 import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.Partitioning;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
@@ -126,24 +126,17 @@ public final class ProduceEvents {
       return produceWithIds(topicRef, request, deadlineNanos);
     }
     if (request.producer().isEmpty() || topic.expansions().isEmpty()) {
-      return append(
-          topicRef, request, partitionEvents(topic, topic.partitions(), request), deadlineNanos);
+      var present = new Partitioning(topic.partitions(), /* isRecorded= */ false);
+      return append(topicRef, request, present, deadlineNanos);
     }
-    List<PartitionedEvents> candidates =
-        topic
-            .partitionCountsAfter(topicRef.cluster().clock().millis() - IdWindow.MAX_AGE_MS)
-            .stream()
-            .limit(Topic.MAX_EXPANSIONS + 1)
-            .map(count -> partitionEvents(topic, count, request))
-            .toList();
     ProducerSequence producer = request.producer().get();
     return new RetryPartitioning(
             topicRef,
             producer.keyFor(resolver.authorization().owner()),
             producer.sequence(),
             deadlineNanos)
-        .select(candidates)
-        .then(partitioned -> append(topicRef, request, partitioned, deadlineNanos));
+        .forBatch(count -> assignPartitions(topic, count, request))
+        .then(partitioning -> append(topicRef, request, partitioning, deadlineNanos));
   }
 
   /**
@@ -165,14 +158,16 @@ public final class ProduceEvents {
   }
 
   private ServiceResult<ProduceResult> append(
-      TopicRef topicRef,
-      ProduceRequest request,
-      PartitionedEvents partitioned,
-      long deadlineNanos) {
+      TopicRef topicRef, ProduceRequest request, Partitioning partitioning, long deadlineNanos) {
     Topic topic = topicRef.topic();
+    PartitionedEvents partitioned =
+        PartitionedEvents.of(
+            request.events(),
+            assignPartitions(topic, partitioning.count(), request),
+            topic.partitions());
     long nowMs = clock.millis();
     List<PartitionAppend> appends =
-        buildAppends(topic, partitioned, request.producer(), nowMs, deadlineNanos);
+        buildAppends(topic, partitioned, partitioning, request.producer(), nowMs, deadlineNanos);
     List<@Nullable CommandResult> outcomes =
         new AppendSender(topicRef.cluster(), topic, appends, deadlineNanos, metrics).send();
     AppendErrors errors = new AppendErrors(topicRef.cluster(), topic);
@@ -206,20 +201,20 @@ public final class ProduceEvents {
     return Optional.empty();
   }
 
-  private PartitionedEvents partitionEvents(
-      Topic topic, int partitionCount, ProduceRequest request) {
+  private int[] assignPartitions(Topic topic, int partitionCount, ProduceRequest request) {
     List<Event> events = request.events();
     int[] partitions = new int[events.size()];
     for (int i = 0; i < partitions.length; i++) {
       partitions[i] =
           partitioner.partition(topic.id(), partitionCount, events.get(i), request.producer(), i);
     }
-    return PartitionedEvents.of(events, partitions, topic.partitions());
+    return partitions;
   }
 
   private List<PartitionAppend> buildAppends(
       Topic topic,
       PartitionedEvents partitioned,
+      Partitioning partitioning,
       Optional<ProducerSequence> producer,
       long nowMs,
       long deadlineNanos) {
@@ -240,7 +235,7 @@ public final class ProduceEvents {
                       endMarks[partition],
                       nowMs,
                       resolver.authorization().owner(),
-                      topic.partitions()));
+                      partitioning));
       appends.add(
           new PartitionAppend(
               topic.id(),
@@ -258,7 +253,7 @@ public final class ProduceEvents {
    * Returns the line number and running checksum after the request's last event in each partition,
    * indexed by partition.
    */
-  static Mark[] computeEndMarks(PartitionedEvents partitioned, int partitions) {
+  private static Mark[] computeEndMarks(PartitionedEvents partitioned, int partitions) {
     EventChecksum checksum = new EventChecksum();
     Mark[] marks = new Mark[partitions];
     Arrays.fill(marks, Mark.START);
@@ -452,7 +447,7 @@ public final class ProduceEvents {
    * @param eventsBySlot element k holds the events of {@code partitions[k]}, in input order
    */
   @SuppressWarnings("ArrayRecordComponent") // instances are never compared
-  record PartitionedEvents(
+  private record PartitionedEvents(
       List<Event> events,
       int[] partitionByEvent,
       int[] partitions,

@@ -8,18 +8,18 @@ import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.produce.ProduceEvents.PartitionedEvents;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
-import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.producer.SequenceDedupToken.Partitioning;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * Finds out how an earlier attempt with the same producer sequence was partitioned. Sequences are
@@ -32,43 +32,53 @@ import java.util.Optional;
 record RetryPartitioning(
     TopicRef topicRef, ProducerKey producer, long sequence, long deadlineNanos) {
   /**
-   * Returns the newest candidate that matches everything stored under the sequence, or the newest
-   * of all if none does. Fails with {@code NO_LEADER} if a partition cannot be checked.
+   * Returns the partitioning for a request whose events are all known. Only the partitions that an
+   * earlier partition count gives them are checked, and none if it gives them the present ones.
    *
-   * @param candidates the request's events under each recent partition count, newest first
+   * @param assign returns the partition of each event for a partition count
    */
-  ServiceResult<PartitionedEvents> select(List<PartitionedEvents> candidates) {
-    Map<Integer, Mark> stored = new HashMap<>();
-    for (int partition : partitionsToCheck(candidates)) {
-      switch (findWithRetries(partition)) {
-        case ServiceResult.Ok<Optional<SequenceProgress>>(var found) ->
-            found.ifPresent(progress -> stored.put(partition, progress.mark()));
-        case ServiceResult.Rejected<Optional<SequenceProgress>>(ServiceError error) -> {
-          return ServiceResult.rejected(error);
-        }
+  ServiceResult<Partitioning> forBatch(IntFunction<int[]> assign) {
+    int[] present = assign.apply(topicRef.topic().partitions());
+    return findIn(
+        earlierCounts()
+            .mapToObj(assign)
+            .filter(earlier -> !Arrays.equals(earlier, present))
+            .flatMapToInt(Arrays::stream)
+            .distinct());
+  }
+
+  /** Returns the partitioning for an upload, which may have used any of the earlier partitions. */
+  ServiceResult<Partitioning> forUpload() {
+    return findIn(IntStream.range(0, earlierCounts().max().orElse(0)));
+  }
+
+  private IntStream earlierCounts() {
+    long sinceMs = topicRef.cluster().clock().millis() - IdWindow.MAX_AGE_MS;
+    return topicRef.topic().partitionCountsAfter(sinceMs).stream()
+        .skip(1)
+        .limit(Topic.MAX_EXPANSIONS)
+        .mapToInt(Integer::intValue);
+  }
+
+  /**
+   * Returns the count that one of the partitions has recorded for the sequence, or else the present
+   * one. Fails with {@code NO_LEADER} if a partition cannot be checked.
+   */
+  private ServiceResult<Partitioning> findIn(IntStream partitions) {
+    int presentCount = topicRef.topic().partitions();
+    for (int partition : partitions.toArray()) {
+      ServiceResult<Optional<SequenceProgress>> lookup = findWithRetries(partition);
+      if (lookup.toOptional().filter(Optional::isEmpty).isEmpty()) {
+        return lookup
+            .map(found -> found.orElseThrow().partitionCount())
+            .then(
+                count ->
+                    count <= presentCount
+                        ? ServiceResult.ok(new Partitioning(count, /* isRecorded= */ true))
+                        : unavailable(partition)); // this node has not seen the newest partitions
       }
     }
-    return ServiceResult.ok(
-        candidates.stream()
-            .filter(candidate -> stored.isEmpty() || matches(candidate, stored))
-            .findFirst()
-            .orElse(candidates.getFirst()));
-  }
-
-  /** Returns the partitions of the candidates that differ from the newest. */
-  private static int[] partitionsToCheck(List<PartitionedEvents> candidates) {
-    int[] newest = candidates.getFirst().partitionByEvent();
-    return candidates.stream()
-        .filter(candidate -> !Arrays.equals(candidate.partitionByEvent(), newest))
-        .flatMapToInt(candidate -> Arrays.stream(candidate.partitions()))
-        .distinct()
-        .toArray();
-  }
-
-  private boolean matches(PartitionedEvents candidate, Map<Integer, Mark> stored) {
-    Mark[] marks = ProduceEvents.computeEndMarks(candidate, topicRef.topic().partitions());
-    return stored.entrySet().stream()
-        .allMatch(entry -> marks[entry.getKey()].equals(entry.getValue()));
+    return ServiceResult.ok(new Partitioning(presentCount, /* isRecorded= */ false));
   }
 
   private ServiceResult<Optional<SequenceProgress>> findWithRetries(int partition) {

@@ -19,6 +19,7 @@ import io.ottla.state.datagroup.CommandResult.Unknown;
 import io.ottla.state.metadata.Producer;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Partitioning;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <p>With a producer sequence, a retried upload is deduplicated line by line. The result of the
  * first chunk sent to a partition reports how much of the sequence it already contains. Lines up to
  * that point are verified against the stored checksum and skipped, and the remaining lines are
- * appended.
+ * appended. If partitions were added since the first attempt, lines are assigned as they were then.
  */
 final class TopicProduceStream implements ProduceStream {
   /**
@@ -67,6 +68,7 @@ final class TopicProduceStream implements ProduceStream {
   private @Nullable StreamedPartition[] partitions;
 
   private TopicRef topicRef;
+  private Partitioning partitioning;
   private BooleanSupplier mayWaitAtIdLimit = () -> false;
   private long duplicateCount;
   private OptionalLong idWindowMs = OptionalLong.empty();
@@ -88,6 +90,7 @@ final class TopicProduceStream implements ProduceStream {
     this.newValidator = newValidator;
     this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
     this.partitions = new StreamedPartition[topicRef.topic().partitions()];
+    this.partitioning = new Partitioning(partitions.length, /* isRecorded= */ false);
   }
 
   @Override
@@ -131,6 +134,29 @@ final class TopicProduceStream implements ProduceStream {
       return appendWithIds(events);
     }
     long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
+    return choosePartitioning(deadlineNanos).or(() -> appendInOrder(events, deadlineNanos));
+  }
+
+  /** Looks for an earlier attempt, unless a partition has recorded this upload's partitioning. */
+  private Optional<ServiceError> choosePartitioning(long deadlineNanos) {
+    if (request.producer().isEmpty() || partitioning.isRecorded()) {
+      return Optional.empty();
+    }
+    refreshTopic();
+    ProducerSequence producer = request.producer().get();
+    var lookup =
+        new RetryPartitioning(
+            topicRef, producer.keyFor(caller), producer.sequence(), deadlineNanos);
+    return switch (lookup.forUpload()) {
+      case ServiceResult.Rejected<Partitioning>(ServiceError error) -> Optional.of(error);
+      case ServiceResult.Ok<Partitioning>(Partitioning found) -> {
+        partitioning = found;
+        yield Optional.empty();
+      }
+    };
+  }
+
+  private Optional<ServiceError> appendInOrder(List<NumberedEvent> events, long deadlineNanos) {
     assignToPartitions(events);
     while (true) {
       List<StreamedPartition> pendingPartitions = new ArrayList<>();
@@ -221,6 +247,7 @@ final class TopicProduceStream implements ProduceStream {
     if (current.partitions() > partitions.length) {
       topicRef = new TopicRef(topicRef.cluster(), current);
       partitions = Arrays.copyOf(partitions, current.partitions());
+      partitioning = new Partitioning(partitions.length, /* isRecorded= */ false);
     }
   }
 
@@ -244,7 +271,12 @@ final class TopicProduceStream implements ProduceStream {
   }
 
   private int partitionOf(NumberedEvent event) {
-    return partitioner.partition(topicRef.topic(), event.event(), request.producer(), event.line());
+    return partitioner.partition(
+        topicRef.topic().id(),
+        partitioning.count(),
+        event.event(),
+        request.producer(),
+        event.line());
   }
 
   private StreamedPartition partitionState(int number) {
@@ -286,7 +318,8 @@ final class TopicProduceStream implements ProduceStream {
             .view()
             .producer(producer.producerId())
             .map(Producer::owner)
-            .orElse(caller));
+            .orElse(caller),
+        partitioning);
   }
 
   /**
@@ -304,6 +337,7 @@ final class TopicProduceStream implements ProduceStream {
           switch (outcome) {
             case Appended(long baseOffset, _) -> {
               partition.onAppended(baseOffset);
+              partitioning = new Partitioning(partitioning.count(), /* isRecorded= */ true);
               yield true;
             }
             case SequenceExists existing -> partition.adoptProgress(existing.progress());

@@ -36,6 +36,7 @@ import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.Partitioning;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.AbortedRange;
 import io.ottla.state.webhook.LoggedAttempt;
@@ -100,7 +101,7 @@ import java.util.UUID;
  *  0 no token         nothing
  *  2 HTTP sequence    long producerId | short epoch | long sequence
  *                     | mark before | mark after | long timestampMs | owner
- *                     | int partitionCount
+ *                     | int partitionCount | byte isRecorded
  *  3 Kafka batch      byte isOldest | long transactionNumber | owner
  *                     The producer and sequence are in the batch header.
  *  5 event ids        IdDedupToken
@@ -126,7 +127,7 @@ public final class DataEntryCodec {
   private static final int COMMAND_HEADER_BYTES = 1 + Integer.BYTES;
   private static final int PARTITION_ID_BYTES = 2 * Long.BYTES + Integer.BYTES;
   private static final int SEQUENCE_TOKEN_BYTES =
-      Long.BYTES + Short.BYTES + 6 * Long.BYTES + Integer.BYTES;
+      Long.BYTES + Short.BYTES + 6 * Long.BYTES + Integer.BYTES + 1;
   private static final byte NO_TOKEN = 0;
   private static final byte SEQUENCE_TOKEN = 2;
   private static final byte BATCH_TOKEN = 3;
@@ -383,7 +384,8 @@ public final class DataEntryCodec {
     writeMark(sequenceToken.after(), out);
     out.putLong(sequenceToken.timestampMs());
     writeOwner(sequenceToken.owner(), out);
-    out.putInt(sequenceToken.partitionCount());
+    Partitioning partitioning = sequenceToken.partitioning();
+    out.putInt(partitioning.count()).put((byte) (partitioning.isRecorded() ? 1 : 0));
   }
 
   private static int ownerBytes(Owner owner) {
@@ -606,7 +608,13 @@ public final class DataEntryCodec {
         Mark after = readMark(in);
         yield Optional.of(
             new SequenceDedupToken(
-                producer, sequence, before, after, in.getLong(), readOwner(in), in.getInt()));
+                producer,
+                sequence,
+                before,
+                after,
+                in.getLong(),
+                readOwner(in),
+                new Partitioning(in.getInt(), in.get() == 1)));
       }
       default -> throw new CorruptEntryException("unknown dedup token type: type=" + tokenType);
     };

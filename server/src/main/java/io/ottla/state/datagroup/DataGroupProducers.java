@@ -134,7 +134,7 @@ final class DataGroupProducers {
   }
 
   private static Optional<CommandResult> checkFence(SequenceDedupToken token, int fence) {
-    return token.partitionCount() < fence
+    return token.partitioning().isFencedBy(fence)
         ? Optional.of(CommandResult.STALE_PARTITION_COUNT)
         : Optional.empty();
   }

@@ -155,7 +155,12 @@ public final class PartitionProducers {
         token.sequence(),
         previous == null
             ? new SequenceProgress(
-                token.after(), baseOffset, baseOffset + count - 1, count, token.timestampMs())
+                token.after(),
+                baseOffset,
+                baseOffset + count - 1,
+                count,
+                token.timestampMs(),
+                token.partitioning().count())
             : previous.withBatch(token.after(), baseOffset, count));
     while (window.size() > SequenceWindow.MIN_SEQUENCES
         && !mayGrow(window.ownerId(), window.chargedBytes() - sizeBefore, limits)) {

@@ -11,7 +11,7 @@ import java.nio.ByteBuffer;
  *
  * <pre>{@code
  * byte flags | [sequence] | [line] | long checksum | [firstOffset] | [span] | [count]
- * | [timestampMs]
+ * | [timestampMs] | [partitions]
  *
  * flag  field        value if omitted          otherwise encoded as
  *    1  sequence     previous sequence + 1     delta from previous sequence
@@ -20,16 +20,17 @@ import java.nio.ByteBuffer;
  *    8  span         count - 1                 lastOffset - firstOffset
  *   16  count        1                         the value
  *   32  timestampMs  previous timestampMs      delta from previous timestampMs
+ *   64  partitions   previous partitionCount   the value
  * }</pre>
  *
  * Varints are zigzag-encoded with 7 bits per byte, low bits first, so small values of either sign
- * take one byte. The first item is relative to sequence -1, last offset -1 and timestamp 0.
- * Arithmetic wraps on overflow, so the encoding is lossless for all values. A single-event request
- * typically takes 10 to 15 bytes.
+ * take one byte. The first item is relative to sequence -1, last offset -1, timestamp 0 and 0
+ * partitions. Arithmetic wraps on overflow, so the encoding is lossless for all values. A
+ * single-event request typically takes 10 to 15 bytes.
  */
 final class SequenceCodec {
   /** The maximum encoded size of one item. */
-  static final int MAX_ITEM_BYTES = 1 + Long.BYTES + 6 * 10;
+  static final int MAX_ITEM_BYTES = 1 + Long.BYTES + 7 * 10;
 
   private static final int NEXT_SEQUENCE = 1;
   private static final int LINE_IS_LAST = 2;
@@ -37,17 +38,19 @@ final class SequenceCodec {
   private static final int NO_GAPS = 8;
   private static final int ONE_EVENT = 16;
   private static final int SAME_TIMESTAMP = 32;
-  private static final int ALL_FLAGS = 63;
+  private static final int SAME_PARTITION_COUNT = 64;
+  private static final int ALL_FLAGS = 127;
 
   private SequenceCodec() {}
 
   /** The values relative to which the next item is encoded. Immutable. */
-  record DeltaBase(long sequence, long nextOffset, long timestampMs) {
+  record DeltaBase(long sequence, long nextOffset, long timestampMs, int partitionCount) {
     /** The base for the first item. */
-    static final DeltaBase INITIAL = new DeltaBase(-1, 0, 0);
+    static final DeltaBase INITIAL = new DeltaBase(-1, 0, 0, 0);
 
     static DeltaBase of(long sequence, SequenceProgress progress) {
-      return new DeltaBase(sequence, progress.lastOffset() + 1, progress.timestampMs());
+      return new DeltaBase(
+          sequence, progress.lastOffset() + 1, progress.timestampMs(), progress.partitionCount());
     }
   }
 
@@ -62,7 +65,8 @@ final class SequenceCodec {
             | flag(NEXT_OFFSET, progress.firstOffset() == base.nextOffset())
             | flag(NO_GAPS, span == count - 1)
             | flag(ONE_EVENT, count == 1)
-            | flag(SAME_TIMESTAMP, progress.timestampMs() == base.timestampMs());
+            | flag(SAME_TIMESTAMP, progress.timestampMs() == base.timestampMs())
+            | flag(SAME_PARTITION_COUNT, progress.partitionCount() == base.partitionCount());
     out.put((byte) flags);
     writeUnlessFlagged(flags, NEXT_SEQUENCE, sequence - base.sequence(), out);
     writeUnlessFlagged(flags, LINE_IS_LAST, line, out);
@@ -71,6 +75,7 @@ final class SequenceCodec {
     writeUnlessFlagged(flags, NO_GAPS, span, out);
     writeUnlessFlagged(flags, ONE_EVENT, count, out);
     writeUnlessFlagged(flags, SAME_TIMESTAMP, progress.timestampMs() - base.timestampMs(), out);
+    writeUnlessFlagged(flags, SAME_PARTITION_COUNT, progress.partitionCount(), out);
   }
 
   private static int flag(int flag, boolean isSet) {
@@ -101,6 +106,7 @@ final class SequenceCodec {
     private long lastOffset = DeltaBase.INITIAL.nextOffset() - 1;
     private long count;
     private long timestampMs;
+    private int partitionCount;
 
     SequenceReader(byte[] bytes, int sizeBytes) {
       this.in = ByteBuffer.wrap(bytes, 0, sizeBytes);
@@ -126,6 +132,7 @@ final class SequenceCodec {
       line = lineIsLast ? count - 1 : line;
       lastOffset = firstOffset + (noGaps ? count - 1 : span);
       timestampMs += hasFlag(flags, SAME_TIMESTAMP) ? 0 : readVarint();
+      partitionCount = hasFlag(flags, SAME_PARTITION_COUNT) ? partitionCount : (int) readVarint();
       return (flags & ~ALL_FLAGS) == 0;
     }
 
@@ -161,7 +168,7 @@ final class SequenceCodec {
 
     SequenceProgress progress() {
       return new SequenceProgress(
-          new Mark(line, checksum), firstOffset, lastOffset, count, timestampMs);
+          new Mark(line, checksum), firstOffset, lastOffset, count, timestampMs, partitionCount);
     }
   }
 }

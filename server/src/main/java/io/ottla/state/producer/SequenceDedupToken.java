@@ -15,8 +15,7 @@ import io.ottla.security.authorization.Owner;
  * @param after the request's progress after this batch
  * @param timestampMs the default timestamp for the batch's events that do not specify one
  * @param owner the owner to which new producer state is attributed
- * @param partitionCount the topic's partition count as the request knows it, which the partition's
- *     fence must not exceed; or {@link #UNFENCED}
+ * @param partitioning how the request has assigned its events to partitions
  */
 public record SequenceDedupToken(
     @JsonProperty("producer") ProducerKey producer,
@@ -25,15 +24,12 @@ public record SequenceDedupToken(
     @JsonProperty("after") Mark after,
     @JsonProperty("timestamp_ms") long timestampMs,
     @JsonProperty("owner") Owner owner,
-    @JsonProperty("partition_count") int partitionCount)
+    @JsonProperty("partitioning") Partitioning partitioning)
     implements DedupToken {
-  /** The partition count of a token that passes every fence. */
-  public static final int UNFENCED = Integer.MAX_VALUE;
-
   /** Creates a token that passes every fence. */
   public SequenceDedupToken(
       ProducerKey producer, long sequence, Mark before, Mark after, long timestampMs, Owner owner) {
-    this(producer, sequence, before, after, timestampMs, owner, UNFENCED);
+    this(producer, sequence, before, after, timestampMs, owner, Partitioning.NONE);
   }
 
   /** Creates a token of the anonymous owner. */
@@ -45,7 +41,25 @@ public record SequenceDedupToken(
   /** Returns a copy with the given default timestamp. */
   public SequenceDedupToken withTimestamp(long newTimestampMs) {
     return new SequenceDedupToken(
-        producer, sequence, before, after, newTimestampMs, owner, partitionCount);
+        producer, sequence, before, after, newTimestampMs, owner, partitioning);
+  }
+
+  /**
+   * The partition count with which a request assigns its events. All attempts of one sequence must
+   * use the same. Immutable.
+   *
+   * @param isRecorded whether a partition is known to have recorded the count for this sequence.
+   *     Later attempts then find it there, so the batch passes every fence
+   */
+  public record Partitioning(
+      @JsonProperty("count") int count, @JsonProperty("recorded") boolean isRecorded) {
+    /** For a sequence that is not deduplicated per partition, such as that of a transaction. */
+    public static final Partitioning NONE = new Partitioning(0, true);
+
+    /** Returns whether a partition with this fence rejects the batch. */
+    public boolean isFencedBy(int fence) {
+      return !isRecorded && count < fence;
+    }
   }
 
   /**

@@ -13,13 +13,24 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
  * @param count the number of appended events
  * @param timestampMs the default timestamp assigned to the first batch's events that did not
  *     specify one
+ * @param partitionCount the partition count with which the request assigned its events
  */
 public record SequenceProgress(
-    Mark mark, long firstOffset, long lastOffset, long count, long timestampMs) {
+    Mark mark,
+    long firstOffset,
+    long lastOffset,
+    long count,
+    long timestampMs,
+    int partitionCount) {
 
   /** Returns the progress after appending another batch with the same sequence number. */
   public SequenceProgress withBatch(Mark newMark, long baseOffset, int recordCount) {
     return new SequenceProgress(
-        newMark, firstOffset, baseOffset + recordCount - 1, count + recordCount, timestampMs);
+        newMark,
+        firstOffset,
+        baseOffset + recordCount - 1,
+        count + recordCount,
+        timestampMs,
+        partitionCount);
   }
 }

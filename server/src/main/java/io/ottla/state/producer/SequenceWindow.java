@@ -111,10 +111,11 @@ public final class SequenceWindow {
 
   private DeltaBase lastDeltaBase = DeltaBase.INITIAL;
 
-  /** Together with {@link #timestampMs}, part of the delta base for the next item. */
+  /** Together with the next two fields, part of the delta base for the next item. */
   private long nextOffset;
 
   private long timestampMs;
+  private int partitionCount;
   private volatile long lastUsedMs;
 
   /** A copy of {@link #count} for other threads. */
@@ -356,7 +357,9 @@ public final class SequenceWindow {
       closeTail();
     }
     DeltaBase base =
-        tailCount == 0 ? DeltaBase.INITIAL : new DeltaBase(lastSequence, nextOffset, timestampMs);
+        tailCount == 0
+            ? DeltaBase.INITIAL
+            : new DeltaBase(lastSequence, nextOffset, timestampMs, partitionCount);
     tailCount++;
     count++;
     writeLast(tailBytes, base, sequence, progress);
@@ -387,6 +390,7 @@ public final class SequenceWindow {
     lastSequence = sequence;
     nextOffset = progress.lastOffset() + 1;
     timestampMs = progress.timestampMs();
+    partitionCount = progress.partitionCount();
   }
 
   /**

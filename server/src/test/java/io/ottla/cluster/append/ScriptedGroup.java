@@ -141,7 +141,8 @@ public final class ScriptedGroup implements ReplicationGroup {
             previous == null ? baseOffset : previous.firstOffset(),
             baseOffset + count - 1,
             count + (previous == null ? 0 : previous.count()),
-            previous == null ? token.timestampMs() : previous.timestampMs()));
+            previous == null ? token.timestampMs() : previous.timestampMs(),
+            token.partitioning().count()));
     return null;
   }
 

@@ -3,7 +3,9 @@ package io.ottla.service.produce;
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
@@ -15,19 +17,22 @@ import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.state.metadata.MetadataCommand.AlterTopic;
 import io.ottla.testkit.HangTimeout;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests deduplication by id for requests that began before partitions were added. */
+/** Tests deduplication for requests that began before partitions were added. */
 class AddedPartitionsTest {
   private static final List<NumberedEvent> EVENTS =
       IntStream.range(0, 20)
@@ -100,6 +105,88 @@ class AddedPartitionsTest {
 
       assertThat(error(delayed).code()).isEqualTo(ErrorCode.NOT_READY);
       assertThat(value(produce.produce(request)).events()).containsExactly(new Committed(1, 0, 1));
+    }
+  }
+
+  /** Attempts send chunks in a random order, are abandoned, and overlap with added partitions. */
+  @Test
+  void uploadsOfOneSequenceStoreEachLineOnceWhilePartitionsAreAdded(@TempDir Path data)
+      throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
+      var random = new Random(Seeds.current());
+      for (int round = 0; round < 5; round++) {
+        String name = "t" + round;
+        deployment.createTopic(name, 2);
+        var sequence = Optional.of(ProducerSequence.unregistered(UUID.randomUUID(), 0));
+        var upload = new StreamRequest(Optional.empty(), name, HangTimeout.DURATION, sequence);
+        List<Attempt> attempts = new ArrayList<>();
+        for (int expansion = 0; expansion < 2; expansion++) {
+          attempts.add(new Attempt(value(produce.openStream(upload))));
+          for (int step = random.nextInt(round == 0 ? 1 : 0, 4); step > 0; step--) {
+            attempts.get(random.nextInt(attempts.size())).sendChunk();
+          }
+          TopicRef topic = value(deployment.deployment().topic(Optional.empty(), name));
+          var grown = new AlterTopic(topic.topic().id(), topic.topic().config(), 3 + expansion);
+          value(topic.cluster().submit(grown, HangTimeout.DURATION));
+        }
+
+        var retry = new Attempt(value(produce.openStream(upload)));
+        for (int chunk = 0; chunk < Attempt.CHUNKS; chunk++) {
+          attempts.get(random.nextInt(attempts.size())).sendChunk();
+          retry.sendChunk();
+        }
+
+        assertThat(retry.error.or(retry.stream::finish)).isEmpty();
+        assertThat(storedEvents(value(deployment.deployment().topic(Optional.empty(), name))))
+            .isEqualTo(Attempt.CHUNKS * Attempt.LINES_PER_CHUNK)
+            .isEqualTo(retry.stream.progress().count());
+      }
+    }
+  }
+
+  private static long storedEvents(TopicRef topic) {
+    return IntStream.range(0, topic.topic().partitions())
+        .mapToLong(partition -> endOffset(topic, partition))
+        .sum();
+  }
+
+  private static long endOffset(TopicRef topic, int partition) {
+    DataGroup group = topic.cluster().dataGroup(topic.topic(), partition);
+    return await()
+        .until(
+            () ->
+                group
+                    .leaderReader()
+                    .flatMap(reader -> reader.offsets(topic.topic().id(), partition)),
+            Optional::isPresent)
+        .orElseThrow()
+        .logEndOffset();
+  }
+
+  /** One request with the same lines as all others, which ends at its first error. */
+  private static final class Attempt {
+    static final int CHUNKS = 6;
+    static final int LINES_PER_CHUNK = 3;
+
+    final ProduceStream stream;
+    Optional<ServiceError> error = Optional.empty();
+    private int sentChunks;
+
+    Attempt(ProduceStream stream) {
+      this.stream = stream;
+    }
+
+    void sendChunk() {
+      if (error.isEmpty() && sentChunks < CHUNKS) {
+        int first = sentChunks++ * LINES_PER_CHUNK;
+        error =
+            stream.append(
+                IntStream.range(first, first + LINES_PER_CHUNK)
+                    .mapToObj(n -> new NumberedEvent(n, new Event(null, null, null, List.of(), 1)))
+                    .toList());
+      }
     }
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.state.datagroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.datagroup.DataCommand.AlterPartition;
 import io.ottla.state.datagroup.DataCommand.Append;
@@ -20,6 +21,7 @@ import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.Partitioning;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
@@ -93,10 +95,10 @@ class DataEntryCodecTest {
     String ownerHex = "09" + "616e6f6e796d6f7573";
     String hex =
         "010000000d"
-            + ("01" + "00000060" + id + "00000002" + "02" + "000000000000000c" + "0003")
+            + ("01" + "00000061" + id + "00000002" + "02" + "000000000000000c" + "0003")
             + ("00000000000003e8" + "0000000000000007" + "00000000000055aa")
             + ("0000000000000009" + "00000000000066bb" + "00000000000004d2" + ownerHex)
-            + ("7fffffff" + "010203")
+            + ("00000000" + "01" + "010203")
             + ("01" + "00000018" + id + "00000002" + "00" + "010203")
             + ("02" + "00000042" + id + "00000001" + configHex + "6c696b6564")
             + ("03" + "0000003d" + id + "00000001" + configHex)
@@ -227,7 +229,9 @@ class DataEntryCodecTest {
                   random.nextLong(),
                   randomMark(),
                   randomMark(),
-                  random.nextLong()));
+                  random.nextLong(),
+                  Owner.ANONYMOUS,
+                  new Partitioning(random.nextInt(), random.nextBoolean())));
     };
   }
 

@@ -80,7 +80,8 @@ final class DataGroupModel {
               first ? baseOffset : before.firstOffset(),
               baseOffset + count - 1,
               (first ? 0 : before.count()) + count,
-              first ? token.timestampMs() : before.timestampMs()));
+              first ? token.timestampMs() : before.timestampMs(),
+              token.partitioning().count()));
     }
 
     private void evictSequences(int retainCount) {

@@ -236,7 +236,8 @@ class SequenceWindowTest {
         2_000_000,
         2_000_000 + count - 1,
         count,
-        1_700_000_000_000L + sequence);
+        1_700_000_000_000L + sequence,
+        3);
   }
 
   @Test
@@ -276,7 +277,8 @@ class SequenceWindowTest {
         offset,
         offset,
         1,
-        1_700_000_000_000L + sequence);
+        1_700_000_000_000L + sequence,
+        3);
   }
 
   private SequenceProgress randomProgress() {
@@ -285,7 +287,8 @@ class SequenceWindowTest {
         random.nextLong(),
         random.nextLong(),
         random.nextLong(),
-        random.nextLong());
+        random.nextLong(),
+        random.nextBoolean() ? 3 : random.nextInt());
   }
 
   private static byte[] serialize(SequenceWindow.Snapshot snapshot) throws IOException {
