@@ -71,7 +71,7 @@ class BackupCommandsTest {
             .formatted(range));
     String point = POINT.replaceFirst("\\{", "{\"lost\":[{" + range + "}],");
     shell.server.stub("POST /cluster/c1/backup", 200, point);
-    shell.server.stub("POST /restore", 201, point);
+    stubRestore(point);
     String offsets = "offsets 10 to 19 of partition 0 of topic t";
 
     assertThat(shell.run("backup", "status").out()).contains("segment/s is missing", offsets);
@@ -100,9 +100,53 @@ class BackupCommandsTest {
     assertThat(result.out()).contains(path + " on the server");
   }
 
+  private void stubRestore(String result) {
+    stubRestoreStatus("\"state\":\"succeeded\",\"result\":" + result);
+  }
+
+  private void stubRestoreStatus(String outcome) {
+    shell.server.stub(
+        "POST /restore",
+        202,
+        """
+        {"id":"r1","state":"running","progress":{"phase":"reading","done_bytes":0,"total_bytes":0}}
+        """);
+    shell.server.stub("GET /restore/r1", 200, "{\"id\":\"r1\"," + outcome + "}");
+  }
+
+  @Test
+  void restoreThatFailsAfterItsStartFailsTheCommand() {
+    stubRestoreStatus(
+        """
+        "state":"failed","error":{"status":409,"code":"cluster_exists","detail":"use \\"rewind\\""}
+        """);
+
+    Result result = shell.run("restore");
+
+    assertThat(result.err()).contains("use --rewind (cluster_exists)");
+    assertThat(result.exitCode()).isEqualTo(1);
+  }
+
+  @Test
+  void rewindAsksUnlessItIsADryRun() {
+    stubRestore(POINT);
+
+    Result refused = shell.runWithInput("012", "\n", "restore", "c1", "--rewind", "--at=10m");
+    Result dryRun =
+        shell.runWithInput("012", "\n", "restore", "c1", "--rewind", "--at=10m", "--dry-run");
+
+    assertThat(refused.err()).contains("Discard all changes of cluster c1", "nothing was changed");
+    assertThat(dryRun.err()).contains("would restore cluster c1", "lost events: unknown");
+    assertThat(shell.server.received())
+        .filteredOn(request -> request.request().startsWith("POST"))
+        .singleElement()
+        .satisfies(
+            request -> assertThat(request.body()).contains("\"rewind\":true", "\"dry_run\":true"));
+  }
+
   @Test
   void restoreSendsOnlyTheGivenOptions() {
-    shell.server.stub("POST /restore", 201, POINT);
+    stubRestore(POINT);
 
     Result drill = shell.run("restore", "c1", "--at", "2026-01-31T12:00+02:00", "--drill");
     shell.run("restore", "--topic", "t", "--as", "u", "--commits");
@@ -121,7 +165,7 @@ class BackupCommandsTest {
 
   @Test
   void restoreNamesTheHolderThatCanBeRetired() {
-    shell.server.stub("POST /restore", 201, POINT);
+    stubRestore(POINT);
     shell.server.stub(
         "GET /backup/c1/leases",
         200,
@@ -141,9 +185,7 @@ class BackupCommandsTest {
 
   @Test
   void restoreOfTopicsReportsWhatQueuesDo() {
-    shell.server.stub(
-        "POST /restore",
-        201,
+    stubRestore(
         """
         {"cluster":"c1","time":"2026-01-31T10:00:00Z","topics":["t"],"scheduled_events":2,
         "restored_queues":["r"],"continued_queues":["a"],"replayed_queues":["b"],"missing_queues":["c"]}

@@ -1,6 +1,6 @@
 /** The backups in the server's bucket: their state and restore points, and the restore of topics. */
 
-import { get, pathOf, sendJson } from './api.js';
+import { get, pathOf, Problem, sendJson } from './api.js';
 import { AS_LIST, useCommands } from './commands.js';
 import { age, bytes, capitalize, msSince, number, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
 import { useLive } from './live.js';
@@ -11,6 +11,8 @@ import { Badge, HealthStatus, Loaded, Notice, RelativeTime, Section, Stats, View
 
 /** Each listing makes requests to the bucket. */
 const LISTING_INTERVAL_MS = 15_000;
+
+const RESTORE_POLL_INTERVAL_MS = 500;
 
 /** The backup lag above which a warning is shown. Matches the Prometheus alert rule. */
 export const MAX_BACKUP_LAG_MS = 300_000;
@@ -78,18 +80,19 @@ function uniqueName(backup) {
 
 /** Shows the progress of a restore, which continues on the server when the page is left. */
 function RestoreStatus() {
-  const status = useLive((signal) => get('/restore', {}, signal), [], 2000).value;
+  const status = useLive((signal) => get('/restore', {}, signal), [], 2000).value?.restores[0];
+  const subject = status?.dry_run ? 'dry run of a restore' : 'restore';
   if (status?.state === 'failed') {
-    return h('p', { class: 'hint' }, `The last restore failed: ${status.error}.`);
+    return h('p', { class: 'hint' }, `The last ${subject} failed: ${status.error.detail}.`);
   }
-  const { state, phase, done_bytes: done, total_bytes: total } = status ?? {};
+  const { phase, done_bytes: done, total_bytes: total } = status?.progress ?? {};
   return (
-    state === 'running' &&
+    status?.state === 'running' &&
     h(
       'p',
       { class: 'progress', role: 'status' },
       h('progress', { 'aria-label': 'Restore progress', ...(total > 0 && { value: done, max: total }) }),
-      `A restore is running: ${phase}${total > 0 ? `, ${bytes(done)} of ${bytes(total)}` : ''}.`,
+      `A ${subject} is running: ${phase}${total > 0 ? `, ${bytes(done)} of ${bytes(total)}` : ''}.`,
     )
   );
 }
@@ -255,9 +258,28 @@ function restoreCommand(backup) {
   };
 }
 
+/** Waits for the end of a restore, also through an election. Returns its result, or throws its error. */
+async function resultOf(started) {
+  let status = started;
+  while (status.state === 'running') {
+    await new Promise((resolve) => setTimeout(resolve, RESTORE_POLL_INTERVAL_MS));
+    try {
+      status = await get(pathOf('restore', started.id));
+    } catch (error) {
+      if (error.status !== 0 && !error.document?.retriable) {
+        throw error;
+      }
+    }
+  }
+  if (status.error) {
+    throw new Problem(status.error.status, status.error);
+  }
+  return status.result;
+}
+
 /** Restores topics, and returns a description of the result. */
 async function restore(backup, options) {
-  const restored = await sendJson('POST', '/restore', { cluster: uniqueName(backup), ...options });
+  const restored = await resultOf(await sendJson('POST', '/restore', { cluster: uniqueName(backup), ...options }));
   const sentence = (names, text) => (names ? ` ${text}: ${names.join(', ')}.` : '');
   return (
     `Restored ${restored.topics.join(', ')} as of ${timeToSecond(restored.time)}` +

@@ -88,7 +88,7 @@ class CellRestoreTest {
       await().until(() -> node.post("/cluster/main/backup", "{}").status() == 200);
 
       node.api().delete("/cluster/main").expect(204);
-      node.post("/restore", "{}").expect(201);
+      node.restore("{}").expect(201);
       await().until(() -> node.api().get("/group/g").status() == 200);
       publishToAll("new");
 

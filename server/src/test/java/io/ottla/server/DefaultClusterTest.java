@@ -70,9 +70,9 @@ class DefaultClusterTest {
     }
 
     try (var server = InProcessServer.start(newDisk, "--dev", "--bucket=" + bucket)) {
-      server.post("/restore", "{'cluster':'staging','take_over':true}").expect(201);
+      server.restore("{'cluster':'staging','take_over':true}").expect(201);
       assertThat(clustersWithKafkaPort(server)).isEmpty();
-      server.post("/restore", "{'cluster':'main','take_over':true}").expect(201);
+      server.restore("{'cluster':'main','take_over':true}").expect(201);
       assertThat(clustersWithKafkaPort(server)).containsExactly("main");
     }
   }
@@ -86,10 +86,10 @@ class DefaultClusterTest {
     }
 
     try (var server = InProcessServer.start(newDisk, "--create-cluster")) {
-      assertThat(server.post("/restore?from=" + bucket, "{}").expect(409).at("/detail").asString())
+      assertThat(server.restore("from=" + bucket, "{}").expect(409).at("/detail").asString())
           .contains("delete it first", "\"topics\"");
       server.api().delete("/cluster/main").expect(204);
-      server.post("/restore?from=" + bucket, "{}").expect(201);
+      server.restore("from=" + bucket, "{}").expect(201);
 
       server.api().get("/topic/t").expect(200);
       assertThat(clustersWithKafkaPort(server)).containsExactly("main");
@@ -108,9 +108,9 @@ class DefaultClusterTest {
         server.post("/cluster/" + cluster + "/backup?to=" + copies, "{}").expect(200);
       }
 
-      server.post("/restore?topics=t&as=a", "{}").expect(201);
-      server.post("/restore?topics=t&as=b&into=staging", "{}").expect(201);
-      server.post("/restore?topics=t&as=c&from=" + copies, "{}").expect(201);
+      server.restore("topics=t&as=a", "{}").expect(201);
+      server.restore("topics=t&as=b&into=staging", "{}").expect(201);
+      server.restore("topics=t&as=c&from=" + copies, "{}").expect(201);
 
       server.api().get("/topic/a?cluster=main").expect(200);
       server.api().get("/topic/b?cluster=staging").expect(200);

@@ -60,6 +60,15 @@ record InProcessServer(Wiring wiring, Api api) implements AutoCloseable {
     return api.post(path, Api.parse(json.replace('\'', '"')));
   }
 
+  /** See {@link Api#restore}. The body may use single quotes. */
+  Api.Reply restore(String query, String json) throws IOException, InterruptedException {
+    return api.awaitRestore(post("/restore?" + query, json));
+  }
+
+  Api.Reply restore(String json) throws IOException, InterruptedException {
+    return restore("", json);
+  }
+
   @Override
   public void close() throws IOException {
     api.close();

@@ -23,7 +23,7 @@ class MissingMountTest {
           List.of(
               server.post("/topic", "{'name':'t'}"),
               server.post("/cluster", "{'name':'c','num_brokers':1}"),
-              server.post("/restore", "{}"))) {
+              server.restore("{}"))) {
         assertThat(reply.expect(503).toString()).contains(ADVICE);
       }
       assertThat(server.api().get("/backup").expect(200).toString()).contains(ADVICE);
@@ -82,8 +82,7 @@ class MissingMountTest {
 
     try (var server =
         InProcessServer.start(parent.resolve("data"), "--bucket=" + parent.resolve("bucket"))) {
-      assertThat(server.post("/restore?from=" + copy, "{}").expect(503).toString())
-          .contains(ADVICE);
+      assertThat(server.restore("from=" + copy, "{}").expect(503).toString()).contains(ADVICE);
     }
   }
 }

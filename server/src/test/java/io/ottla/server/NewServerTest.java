@@ -141,7 +141,7 @@ class NewServerTest {
       assertThat(server.post("/topic", "{'name':'t'}").expect(503).toString())
           .contains("ottla restore");
 
-      server.post("/restore", "{'take_over':true}").expect(201);
+      server.restore("{'take_over':true}").expect(201);
       server.api().get("/topic/t?cluster=shop").expect(200);
     }
   }
@@ -161,7 +161,7 @@ class NewServerTest {
           .contains("ottla restore");
       assertThat(clusters(server)).isEmpty();
 
-      server.post("/restore", "{'from':'%s'}".formatted(bucket)).expect(201);
+      server.restore("{'from':'%s'}".formatted(bucket)).expect(201);
       server.api().get("/topic/t").expect(200);
     }
   }

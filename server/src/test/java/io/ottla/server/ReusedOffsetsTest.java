@@ -223,7 +223,7 @@ class ReusedOffsetsTest {
     try (var replacement =
         InProcessServer.start(
             directory.resolve("data"), "--kafka-port=" + FreePorts.find(3).getFirst())) {
-      replacement.post("/restore?from=" + directory.resolve("copy"), "{}").expect(201);
+      replacement.restore("from=" + directory.resolve("copy"), "{}").expect(201);
 
       assertThat(
               replacement.api().get("/group/replaced").expect(200).findValuesAsString("committed"))
@@ -291,6 +291,6 @@ class ReusedOffsetsTest {
 
   private static void restore(String topic, String time) throws Exception {
     server.api().delete("/topic/" + topic).expect(204);
-    server.post("/restore", "{'topics':'%s','at':'%s'}".formatted(topic, time)).expect(201);
+    server.restore("{'topics':'%s','at':'%s'}".formatted(topic, time)).expect(201);
   }
 }

@@ -256,6 +256,6 @@ class SurvivingClientsTest {
 
   private void restore(String time) throws Exception {
     server.api().delete("/cluster/main?force=true").expect(204);
-    server.post("/restore", "{'at':'" + time + "'}").expect(201);
+    server.restore("{'at':'" + time + "'}").expect(201);
   }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Lists, creates, restores and deletes backups. Requires the operator role. Thread-safe.
  *
  * <p>The server transfers the data, so a location is an {@code s3://} URL or an absolute path on
- * the server. Calls that transfer or delete data block without a timeout, and the server continues
+ * the server. Calls that write or delete a backup block without a timeout, and the server continues
  * if they are interrupted.
  */
 final class Backups {
@@ -61,18 +61,18 @@ final class Backups {
   }
 
   /**
-   * Restores a cluster or topics. Never replaces an existing cluster or topic.
+   * Starts to restore a cluster or topics.
    *
    * @param options the fields of {@code POST /restore}, such as {@code at} and {@code topics}
-   * @return a summary of what was restored
+   * @return the first status, with its id
    */
-  RestoredBackup restore(Settings options) {
-    return RestoredBackup.of(send(Request.post("restore").fields(options.asMap()), NO_TIMEOUT));
+  RestoreStatus startRestore(Settings options) {
+    return RestoreStatus.of(send(Request.post("restore").fields(options.asMap()), TIMEOUT));
   }
 
-  /** {@return the progress or outcome of the latest restore} */
-  RestoreStatus restoreStatus() {
-    return RestoreStatus.of(send(Request.get("restore"), TIMEOUT));
+  /** {@return the progress or outcome of a restore} */
+  RestoreStatus restoreStatus(String id) {
+    return RestoreStatus.of(send(Request.get("restore", id), TIMEOUT));
   }
 
   /**

@@ -3,13 +3,18 @@ package io.ottla.cli.backup;
 import io.ottla.cli.backup.ProgressReporter.Step;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.Confirmation;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.Settings;
 import io.ottla.storage.bucket.BucketUrl;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -18,11 +23,16 @@ import picocli.CommandLine.Parameters;
     name = "restore",
     description = {
       "Restores a cluster, or some of its topics, from a backup.",
-      "Existing clusters and topics are never replaced. The server continues if this command is"
-          + " interrupted.",
+      "No topic is replaced, and a cluster only with --rewind. The server continues if this command"
+          + " is interrupted.",
       "Stability: experimental."
     })
 public final class RestoreCommand extends BackupSubcommand {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+  /** How long the server may be unreachable, as during a restart, before the command gives up. */
+  private static final Duration SERVER_TIMEOUT = Duration.ofMinutes(2);
+
   @Parameters(
       paramLabel = "CLUSTER",
       arity = "0..1",
@@ -56,6 +66,22 @@ public final class RestoreCommand extends BackupSubcommand {
       description =
           "Test the restore: the cluster never writes to the bucket, and its webhooks are paused.")
   private @Nullable Boolean isDrill;
+
+  @Option(
+      names = "--rewind",
+      description =
+          "Replace the running CLUSTER with its own state as of --at, and discard all later"
+              + " changes. It is deleted only once its replacement is complete.")
+  private @Nullable Boolean isRewind;
+
+  @Option(names = "--force", description = "Rewind the cluster although it has unfinished jobs.")
+  private @Nullable Boolean isForced;
+
+  @Option(
+      names = "--dry-run",
+      description =
+          "Check the restore by replaying the backup in temporary files, and change nothing.")
+  private @Nullable Boolean isDryRun;
 
   @Option(
       names = "--accept-loss",
@@ -98,36 +124,58 @@ public final class RestoreCommand extends BackupSubcommand {
               + " default, they continue with their progress at the restore point.")
   private boolean replayQueues;
 
+  @Mixin private Confirmation confirmation;
+
   @Override
   protected void run(Backups backups) {
     if (cluster != null && cluster.contains("/")) {
       throw CommandFailure.usage(
           "expected a cluster name; use --from for the location of a backup");
     }
-    RestoredBackup restored;
-    try (var _ = ProgressReporter.start(console(), () -> currentStep(backups))) {
-      restored = backups.restore(options());
+    if (Boolean.TRUE.equals(isRewind) && !changesNothing() && cluster != null && at != null) {
+      confirm(
+          confirmation, () -> "Discard all changes of cluster %s since %s?".formatted(cluster, at));
     }
+    RestoredBackup restored = await(backups, backups.startRestore(options()));
     if (topics == null && targetCluster == null && newTopicName == null) {
-      console()
-          .printMessage(
-              "restored cluster %s as of %s".formatted(restored.cluster(), restored.time()));
-      if (from == null && !Boolean.TRUE.equals(isDrill)) {
-        String name = cluster == null ? restored.cluster() : cluster;
-        BackupCommands.reportEarlierHolders(backups, name, console()::printMessage);
-      }
+      reportCluster(backups, restored);
     } else {
       reportTopics(restored);
     }
-    restored
-        .lost()
-        .forEach(range -> console().printMessage("lost " + BackupCommands.describe(range)));
-    if (Boolean.TRUE.equals(isDrill)) {
+    String verb = changesNothing() ? "would lose " : "lost ";
+    restored.lost().forEach(range -> console().printMessage(verb + BackupCommands.describe(range)));
+    if (changesNothing()) {
+      console().printMessage("this was a dry run: nothing was changed");
+    } else if (Boolean.TRUE.equals(isDrill)) {
       console()
           .printMessage(
               "this is a drill: the cluster is not backed up, and its webhooks are paused");
     }
     print(restored.json(), () -> restored.topics().forEach(console()::printLine));
+  }
+
+  private boolean changesNothing() {
+    return Boolean.TRUE.equals(isDryRun);
+  }
+
+  private String verb() {
+    return changesNothing() ? "would restore" : "restored";
+  }
+
+  private void reportCluster(Backups backups, RestoredBackup restored) {
+    console()
+        .printMessage(
+            "%s cluster %s as of %s".formatted(verb(), restored.cluster(), restored.time()));
+    if (!Boolean.TRUE.equals(isDrill)) {
+      console()
+          .printMessage(
+              "lost events: unknown. Anything that was acknowledged after that time may be"
+                  + " missing");
+    }
+    if (from == null && !Boolean.TRUE.equals(isDrill) && !changesNothing()) {
+      String name = cluster == null ? restored.cluster() : cluster;
+      BackupCommands.reportEarlierHolders(backups, name, console()::printMessage);
+    }
   }
 
   private Settings options() {
@@ -137,6 +185,9 @@ public final class RestoreCommand extends BackupSubcommand {
         .with("at", at == null ? null : at.toString())
         .with("take_over", takesOver)
         .with("drill", isDrill)
+        .with("rewind", isRewind)
+        .with("force", isForced)
+        .with("dry_run", isDryRun)
         .with("accept_loss", acceptsLoss)
         .with("topics", topics)
         .with("into", targetCluster)
@@ -145,22 +196,42 @@ public final class RestoreCommand extends BackupSubcommand {
         .with("queues", replayQueues ? "replay" : null);
   }
 
-  private static Step currentStep(Backups backups) {
-    try {
-      RestoreStatus status = backups.restoreStatus();
-      return status.state().equals("running")
-          ? new Step(status.phase(), status.doneBytes(), status.totalBytes())
-          : new Step("restoring");
-    } catch (OttlaException e) {
-      return new Step("waiting for the server");
+  /** Polls until the restore has ended, also through elections and restarts. Throws its error. */
+  private RestoredBackup await(Backups backups, RestoreStatus started) {
+    AtomicReference<Step> step = new AtomicReference<>(new Step("restoring"));
+    RestoreStatus status = started;
+    long answeredNanos = System.nanoTime();
+    try (var _ = ProgressReporter.start(console(), step::get)) {
+      while (status.result() == null) {
+        if (status.error() != null) {
+          throw status.error();
+        }
+        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        try {
+          status = backups.restoreStatus(started.id());
+          answeredNanos = System.nanoTime();
+          BackupProgress progress = status.progress();
+          if (progress != null) {
+            step.set(new Step(progress.phase(), progress.doneBytes(), progress.totalBytes()));
+          }
+        } catch (OttlaException e) {
+          if (!e.retriable() || System.nanoTime() - answeredNanos > SERVER_TIMEOUT.toNanos()) {
+            console().printMessage("the restore may still run: see GET /restore/" + started.id());
+            throw e;
+          }
+          step.set(new Step("waiting for the server"));
+        }
+      }
     }
+    return status.result();
   }
 
   private void reportTopics(RestoredBackup restored) {
     console()
         .printMessage(
-            "restored %s %s and the offsets of %s %s in cluster %s, as of %s"
+            "%s %s %s and the offsets of %s %s in cluster %s, as of %s"
                 .formatted(
+                    verb(),
                     restored.topics().size(),
                     restored.topics().size() == 1 ? "topic" : "topics",
                     restored.groups(),

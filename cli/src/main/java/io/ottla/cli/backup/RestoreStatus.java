@@ -1,25 +1,31 @@
 package io.ottla.cli.backup;
 
+import io.ottla.client.OttlaException;
 import io.ottla.client.wire.Fields;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress or outcome of the latest restore. The server forgets it when it restarts. Immutable.
+ * The progress or outcome of a restore. Immutable.
  *
- * @param state {@code none}, {@code running}, {@code succeeded} or {@code failed}
- * @param phase the current or last step, in a few words
- * @param doneBytes the bytes that the step has processed
- * @param totalBytes the size of the step, which may grow, or 0 if it has none
- * @param error why the restore failed; otherwise null
+ * @param progress null once it has ended
+ * @param result null unless it has succeeded
+ * @param error null unless it has failed
  */
 record RestoreStatus(
-    String state, String phase, long doneBytes, long totalBytes, @Nullable String error) {
+    String id,
+    @Nullable BackupProgress progress,
+    @Nullable RestoredBackup result,
+    @Nullable OttlaException error) {
   static RestoreStatus of(Fields fields) {
+    String state = fields.text("state");
     return new RestoreStatus(
-        fields.text("state"),
-        fields.text("phase"),
-        fields.number("done_bytes"),
-        fields.number("total_bytes"),
-        fields.optionalText("error"));
+        fields.text("id"),
+        state.equals("running") ? BackupProgress.of(fields.object("progress")) : null,
+        state.equals("succeeded") ? RestoredBackup.of(fields.object("result")) : null,
+        state.equals("failed") ? errorOf(fields.object("error")) : null);
+  }
+
+  private static OttlaException errorOf(Fields problem) {
+    return OttlaException.of(problem.integer("status"), problem.members());
   }
 }

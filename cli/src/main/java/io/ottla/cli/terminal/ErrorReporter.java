@@ -115,6 +115,7 @@ public final class ErrorReporter
       REPLACEMENTS.put("\"kafka_port\"", "--kafka-port");
       REPLACEMENTS.put("\"cluster\"", "--cluster");
       REPLACEMENTS.put("\"into\"", "--into");
+      REPLACEMENTS.put("\"rewind\"", "--rewind");
       REPLACEMENTS.put("\"drill\"", "--drill");
       REPLACEMENTS.put("\"take_over\"", "--take-over");
       REPLACEMENTS.put("with \"topics\"", "with --topic");

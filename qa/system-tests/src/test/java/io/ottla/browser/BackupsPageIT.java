@@ -151,7 +151,9 @@ class BackupsPageIT {
     stub(
         "**/restore",
         200,
-        "{'state':'running','phase':'copying events','done_bytes':3000000,'total_bytes':9000000}");
+        """
+        {'restores':[{'state':'running','progress':{'phase':'copying events','done_bytes':3000000,'total_bytes':9000000}}]}
+        """);
     Page page = console.page();
     console.open("backups");
     assertThat(console.text("A restore is running: copying events, 2.9 MiB of 8.6 MiB."))

@@ -215,10 +215,16 @@ class InterruptedChangesIT {
     for (int round = 0; round <= ROUNDS; round++) {
       String restoredTopic = "copy-" + round;
       Request restore =
-          api ->
-              api.post("/restore?into=saved&as=" + restoredTopic, Api.object().put("from", backup));
+          api -> api.restore("into=saved&as=" + restoredTopic, Api.object().put("from", backup));
 
       int status = sendAndKillController(round, restore);
+      await()
+          .until(
+              () ->
+                  !sendWithRetries(api -> api.get("/restore"))
+                      .expect(200)
+                      .findValuesAsString("state")
+                      .contains("running"));
 
       if (status != 201 && describeTopic("saved", restoredTopic).status() == 404) {
         sendWithRetries(restore).expect(201);

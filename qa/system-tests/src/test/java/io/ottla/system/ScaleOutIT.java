@@ -210,7 +210,7 @@ class ScaleOutIT {
       }
       String backup = directory.resolve("backup").toString();
       api.post("/cluster/c1/backup", Api.object().put("to", backup)).expect(200);
-      api.post("/restore?topics=large&as=again", Api.object().put("from", backup)).expect(201);
+      api.restore("topics=large&as=again", Api.object().put("from", backup)).expect(201);
     }
   }
 

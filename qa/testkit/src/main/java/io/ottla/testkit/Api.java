@@ -29,6 +29,8 @@ public final class Api implements AutoCloseable {
   /** For clients with a short request timeout, which expect that a server may be unreachable. */
   private static final Duration SHORT_CONNECT_TIMEOUT = Duration.ofSeconds(5);
 
+  private static final Duration RESTORE_POLL_INTERVAL = Duration.ofMillis(25);
+
   private final URI url;
   private final URI baseUrl;
   private final Optional<String> authorization;
@@ -131,6 +133,48 @@ public final class Api implements AutoCloseable {
         request(path)
             .header("Content-Type", "application/json")
             .POST(BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
+  }
+
+  /**
+   * Starts a restore, and waits for its end. Returns 201 with its result, or the status and the
+   * problem with which it was rejected or has failed.
+   *
+   * @param query the query string without {@code ?}; may be empty
+   */
+  public Reply restore(String query, JsonNode body) throws IOException, InterruptedException {
+    return awaitRestore(post("/restore?" + query, body));
+  }
+
+  /** Like {@link #restore}, without a query string. */
+  public Reply restore(JsonNode body) throws IOException, InterruptedException {
+    return awaitRestore(post("/restore", body));
+  }
+
+  /**
+   * Like {@link #restore}, given the response to {@code POST /restore}. Waits out elections, but at
+   * most for {@link HangTimeout} without progress.
+   */
+  public Reply awaitRestore(Reply started) throws IOException, InterruptedException {
+    if (started.status() != 202) {
+      return started;
+    }
+    JsonNode status = started.body();
+    long changedNanos = System.nanoTime();
+    while (status.required("state").asString().equals("running")) {
+      if (System.nanoTime() - changedNanos > HangTimeout.DURATION.toNanos()) {
+        throw new IOException("the restore makes no progress: " + status);
+      }
+      Thread.sleep(RESTORE_POLL_INTERVAL);
+      Reply latest = get("/restore/" + status.required("id").asString());
+      if (latest.status() != 503 && !latest.expect(200).equals(status)) {
+        status = latest.body();
+        changedNanos = System.nanoTime();
+      }
+    }
+    JsonNode error = status.required("error");
+    return error.isNull()
+        ? new Reply(201, status.required("result"))
+        : new Reply(error.required("status").asInt(), error);
   }
 
   /** Sends a POST request with an {@code Idempotency-Key} header. */

@@ -287,7 +287,7 @@ final class BackupBench implements Callable<Integer> {
     try (Servers servers = new Servers(bucketOption)) {
       servers.start();
       long startNanos = System.nanoTime();
-      servers.api().post("/restore", Api.object().put("drill", true)).expect(201);
+      servers.api().restore(Api.object().put("drill", true)).expect(201);
       System.out.printf(
           "restore            %.1f s, downloading %,.0f MiB%n",
           (System.nanoTime() - startNanos) / 1e9,

@@ -64,7 +64,7 @@ final class RestoreChapter {
       server.killAtExit();
       Api.Reply cluster = api.get("/cluster/" + CLUSTER);
       report.check(cluster.status() == 404, "the restarted server is empty", cluster);
-      JsonNode restored = api.post("/restore", Api.object().put("take_over", true)).expect(201);
+      JsonNode restored = api.restore(Api.object().put("take_over", true)).expect(201);
       report.line("restored to " + restored.required("time").asString());
       checkEventsAndOffsets(new Target(api, CLUSTER, TOPIC));
       checkQueue(api);

@@ -35,6 +35,11 @@ final class RetryingApi implements AutoCloseable {
     return send(() -> api.post(path, body)).reply();
   }
 
+  /** See {@link Api#restore}. Repeats a restore that has failed with a retriable error. */
+  Api.Reply restore(JsonNode body) throws IOException, InterruptedException {
+    return send(() -> api.restore(body)).reply();
+  }
+
   /** Creates a named resource. A conflict after a retry means that an earlier attempt succeeded. */
   void create(String path, JsonNode body) throws IOException, InterruptedException {
     send(() -> api.post(path, body)).expect(201, 409);

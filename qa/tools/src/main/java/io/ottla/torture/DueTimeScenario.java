@@ -157,7 +157,7 @@ public final class DueTimeScenario {
     }
     awaitReady();
     try (Api patient = new Api(api.url(), TIMEOUT)) {
-      retry(() -> patient.post("/restore?take_over=true", Api.object()).expect(201));
+      retry(() -> patient.restore("take_over=true", Api.object()).expect(201));
     }
   }
 

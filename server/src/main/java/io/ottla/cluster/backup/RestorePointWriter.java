@@ -14,6 +14,7 @@ import io.ottla.cluster.archive.WalObject;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.storage.bucket.Bucket;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,7 +39,7 @@ import java.util.UUID;
  * <pre>
  * open       -> Continuing  if the cluster wrote the newest intact restore point, or there is none
  *            -> Rebasing    if it wrote only the corrupt one that follows
- *            -> TakingOver  if it is fenced, and an operator overrides that
+ *            -> TakingOver  if it is fenced and an operator overrides that, or by its own failed rewind
  * Continuing, Rebasing, TakingOver
  *            -> InDoubt     before a restore point is created
  * InDoubt    -> Continuing  once that exists
@@ -164,7 +165,12 @@ final class RestorePointWriter {
     RestorePointWriter writer =
         read(host, ClusterArchive.of(bucket, host.identity()), OptionalLong.of(term));
     Optional<String> objection = writer.findObjection(known);
-    if (objection.isPresent() && !takesOver) {
+    Optional<RestoreRecord> rewind =
+        writer.newest.map(RestorePoint::writer).flatMap(host::findRewind);
+    if (rewind.filter(record -> record.isCommitted() || !record.hasEnded()).isPresent()) {
+      throw BackupException.retriable("a rewind is replacing this cluster");
+    }
+    if (objection.isPresent() && !takesOver && rewind.isEmpty()) {
       requireLeadership(host, term); // A deposed coordinator does not know its successor either.
       throw writer.fenced(objection.get());
     }

@@ -6,6 +6,7 @@ import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -66,7 +67,8 @@ record BootstrapState(
             tokens,
             Topology.INITIAL,
             QuorumHistory.INITIAL,
-            topicClaims));
+            topicClaims,
+            RestoreLog.EMPTY));
   }
 
   /**

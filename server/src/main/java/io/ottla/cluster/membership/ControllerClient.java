@@ -5,6 +5,7 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.Placement;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.util.List;
@@ -43,16 +44,26 @@ public final class ControllerClient {
    *
    * @param kafkaPort the Kafka port setting, as defined by {@code KafkaPorts}
    * @param nodes the assigned node of each broker, ordered by broker id
+   * @param restore the committed record of the restore that creates it, if any
    * @return the cluster's identity, with its assigned number
    * @throws CommandRejectedException if the cluster was rejected, for example because its name is
    *     in use
    * @throws IOException if the outcome is unknown
    */
-  public ClusterIdentity create(ClusterIdentity requested, int kafkaPort, List<Integer> nodes)
+  public ClusterIdentity create(
+      ClusterIdentity requested,
+      int kafkaPort,
+      List<Integer> nodes,
+      Optional<RestoreRecord> restore)
       throws IOException, InterruptedException {
     initializeFeatureLevel();
-    var result = quorum.submit(DeploymentCommand.create(requested, kafkaPort, nodes));
+    var result = quorum.submit(DeploymentCommand.create(requested, kafkaPort, nodes).with(restore));
     return ((DeploymentState.Created) result).identity();
+  }
+
+  /** Stores the status of a restore, and blocks until the local view includes it. */
+  public void recordRestore(RestoreRecord record) throws IOException, InterruptedException {
+    quorum.submit(DeploymentCommand.recordRestore(record));
   }
 
   /** Records a claim to topic names, and blocks until the local view includes it. */

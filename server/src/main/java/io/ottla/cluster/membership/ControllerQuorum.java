@@ -119,11 +119,6 @@ public final class ControllerQuorum {
     return group.isLeader();
   }
 
-  /** Returns the Raft term in which this node is the controller, or 0 if it is not. */
-  public long controllerTerm() {
-    return group.leaderTerm();
-  }
-
   /**
    * Blocks until it is confirmed that this node was the controller at the time of this call.
    *

@@ -6,6 +6,7 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.TopicClaims;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -25,6 +26,7 @@ import java.util.UUID;
  * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
  * @param topologyCommand the topology change, such as the broker assignments of a new cluster
  * @param claim the claim to topic names
+ * @param restore the new status of a restore, such as the one that a creation commits
  */
 record DeploymentCommand(
     @JsonProperty("kind") CommandKind kind,
@@ -34,10 +36,14 @@ record DeploymentCommand(
     @JsonProperty("tokens") Optional<String> tokens,
     @JsonProperty("kafka_port") OptionalInt kafkaPort,
     @JsonProperty("topology_command") Optional<TopologyCommand> topologyCommand,
-    @JsonProperty("claim") Optional<TopicClaims.Claim> claim) {
+    @JsonProperty("claim") Optional<TopicClaims.Claim> claim,
+    @JsonProperty("restore") Optional<RestoreRecord> restore) {
   /** The kinds of commands. */
   enum CommandKind {
-    /** Adds a cluster, with a number that has never been used unless the cluster is restored. */
+    /**
+     * Adds a cluster, with a number that has never been used unless the cluster is restored. A
+     * rewind removes the cluster that it replaces in the same step.
+     */
     @JsonProperty("create")
     CREATE,
     /** Removes a cluster. */
@@ -63,7 +69,10 @@ record DeploymentCommand(
     SPLIT,
     /** Records a cluster's claim to topic names. */
     @JsonProperty("claim_topics")
-    CLAIM_TOPICS
+    CLAIM_TOPICS,
+    /** Records that a restore has begun or ended. */
+    @JsonProperty("record_restore")
+    RECORD_RESTORE
   }
 
   private static DeploymentCommand of(CommandKind kind, UUID id, int node) {
@@ -74,6 +83,7 @@ record DeploymentCommand(
         node,
         Optional.empty(),
         OptionalInt.empty(),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
   }
@@ -91,6 +101,7 @@ record DeploymentCommand(
         isDefaultPlacement
             ? Optional.empty()
             : Optional.of(new AssignCluster(identity.clusterId(), nodes)),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -103,6 +114,7 @@ record DeploymentCommand(
         Optional.empty(),
         OptionalInt.empty(),
         Optional.of(topologyCommand),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -115,6 +127,7 @@ record DeploymentCommand(
         Optional.empty(),
         OptionalInt.empty(),
         Optional.of(begin),
+        Optional.empty(),
         Optional.empty());
   }
 
@@ -126,6 +139,7 @@ record DeploymentCommand(
         0,
         Optional.empty(),
         OptionalInt.of(kafkaPort),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
   }
@@ -139,7 +153,18 @@ record DeploymentCommand(
         Optional.empty(),
         OptionalInt.empty(),
         Optional.empty(),
-        Optional.of(claim));
+        Optional.of(claim),
+        Optional.empty());
+  }
+
+  static DeploymentCommand recordRestore(RestoreRecord record) {
+    return of(CommandKind.RECORD_RESTORE, NodeFile.ZERO_UUID, 0).with(Optional.of(record));
+  }
+
+  /** Returns this command with the status of a restore, which is stored in the same step. */
+  DeploymentCommand with(Optional<RestoreRecord> record) {
+    return new DeploymentCommand(
+        kind, id, identity, node, tokens, kafkaPort, topologyCommand, claim, record);
   }
 
   static DeploymentCommand delete(UUID id) {
@@ -162,6 +187,7 @@ record DeploymentCommand(
         0,
         Optional.of(updated),
         OptionalInt.empty(),
+        Optional.empty(),
         Optional.empty(),
         Optional.empty());
   }

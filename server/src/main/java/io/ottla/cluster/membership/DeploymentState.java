@@ -8,11 +8,13 @@ import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.RestoreRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
@@ -82,17 +84,18 @@ final class DeploymentState implements ReplicatedState {
     switch (command.kind()) {
       case CREATE -> {
         ClusterIdentity requested = command.identity().orElseThrow();
-        List<Integer> defaultNodes =
-            requested.brokers().stream().map(ClusterIdentity.BrokerIdentity::id).toList();
         result =
-            validate(
-                    command
-                        .topologyCommand()
-                        .orElse(new AssignCluster(requested.clusterId(), defaultNodes)))
-                .orElseGet(() -> create(requested));
+            validate(assignmentOf(command)).orElseGet(() -> create(requested, command.restore()));
         if (result instanceof Created(ClusterIdentity identity)
             && view.cluster(requested.clusterId()).isEmpty()) {
           next = applyTopology(command, entry).withCluster(identity, command.kafkaPort());
+          next = command.restore().map(next::withRestore).orElse(next);
+          next =
+              command
+                  .restore()
+                  .flatMap(RestoreRecord::replaces)
+                  .map(next::withoutCluster)
+                  .orElse(next);
         }
       }
       case UPDATE_TOPOLOGY -> {
@@ -110,6 +113,11 @@ final class DeploymentState implements ReplicatedState {
       }
       case DELETE -> next = clusterExists(command) ? view.withoutCluster(command.id()) : view;
       case CLAIM_TOPICS -> next = view.withClaim(command.claim().orElseThrow());
+      case RECORD_RESTORE -> {
+        RestoreRecord record = command.restore().orElseThrow();
+        result = view.restores().validate(record).<Result>map(Rejected::new).orElse(result);
+        next = result instanceof Done ? view.withRestore(record) : view;
+      }
       case SET_KAFKA_PORT -> next = view.withKafkaPort(command.id(), command.kafkaPort());
       case MARK_PROVISIONED -> next = view.withProvisionedNode(command.id(), command.node());
       case REPLACE_NODE ->
@@ -131,6 +139,13 @@ final class DeploymentState implements ReplicatedState {
     return result;
   }
 
+  private static TopologyCommand assignmentOf(DeploymentCommand creation) {
+    ClusterIdentity identity = creation.identity().orElseThrow();
+    List<Integer> defaultNodes =
+        identity.brokers().stream().map(ClusterIdentity.BrokerIdentity::id).toList();
+    return creation.topologyCommand().orElse(new AssignCluster(identity.clusterId(), defaultNodes));
+  }
+
   private Optional<Result> validate(TopologyCommand change) {
     return view.topology().validate(change, view.brokers()).map(Rejected::new);
   }
@@ -146,7 +161,7 @@ final class DeploymentState implements ReplicatedState {
     return view.cluster(command.id()).isPresent();
   }
 
-  private Result create(ClusterIdentity requested) {
+  private Result create(ClusterIdentity requested, Optional<RestoreRecord> restore) {
     Optional<ClusterEntry> existing = view.cluster(requested.clusterId());
     if (existing.isPresent()) {
       return new Created(existing.get().identity());
@@ -154,7 +169,15 @@ final class DeploymentState implements ReplicatedState {
     if (view.deletedClusterIds().contains(requested.clusterId())) {
       return new Rejected("the cluster was deleted concurrently");
     }
-    for (ClusterEntry other : view.clusters()) {
+    Optional<String> objection = restore.flatMap(view.restores()::validate);
+    if (objection.isPresent()) {
+      return new Rejected(objection.get());
+    }
+    Optional<UUID> replaced = restore.flatMap(RestoreRecord::replaces);
+    if (replaced.isPresent() && view.cluster(replaced.get()).isEmpty()) {
+      return new Rejected("the cluster was deleted during its rewind");
+    }
+    for (ClusterEntry other : replaced.map(view::withoutCluster).orElse(view).clusters()) {
       if (other.identity().name().equals(requested.name())) {
         return new Rejected("cluster " + requested.name() + " already exists");
       }

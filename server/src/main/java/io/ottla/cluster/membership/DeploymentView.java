@@ -8,6 +8,8 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.RestoreLog;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.TopicClaims;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -30,6 +32,7 @@ import java.util.function.UnaryOperator;
  * @param tokens content of the token file that is replicated to all nodes; empty if there is none
  * @param history the recoveries of the quorum that this view descends from
  * @param topicClaims what topic names mean in requests without a cluster name
+ * @param restores the latest restores
  */
 public record DeploymentView(
     @JsonProperty("applied_index") long appliedIndex,
@@ -40,7 +43,8 @@ public record DeploymentView(
     @JsonProperty("tokens") String tokens,
     @JsonProperty("topology") Topology topology,
     @JsonProperty("history") QuorumHistory history,
-    @JsonProperty("topic_claims") TopicClaims topicClaims) {
+    @JsonProperty("topic_claims") TopicClaims topicClaims,
+    @JsonProperty("restores") RestoreLog restores) {
   /** The view before the first entry is applied. */
   public static final DeploymentView EMPTY =
       new DeploymentView(
@@ -52,7 +56,8 @@ public record DeploymentView(
           "",
           Topology.INITIAL,
           QuorumHistory.INITIAL,
-          TopicClaims.NONE);
+          TopicClaims.NONE,
+          RestoreLog.EMPTY);
 
   /** Records that the node with id {@code newNodeId} has taken over the number of a lost node. */
   public record Replacement(
@@ -105,7 +110,8 @@ public record DeploymentView(
         tokens,
         newTopology,
         history,
-        topicClaims);
+        topicClaims,
+        restores);
   }
 
   /** Returns the cluster with this id. */
@@ -166,7 +172,8 @@ public record DeploymentView(
         tokens,
         topology,
         newHistory,
-        topicClaims);
+        topicClaims,
+        restores);
   }
 
   DeploymentView withAppliedIndex(long index) {
@@ -179,7 +186,8 @@ public record DeploymentView(
         tokens,
         topology,
         history,
-        topicClaims);
+        topicClaims,
+        restores);
   }
 
   DeploymentView withCluster(ClusterIdentity identity, OptionalInt kafkaPort) {
@@ -194,7 +202,8 @@ public record DeploymentView(
         tokens,
         topology,
         history,
-        topicClaims);
+        topicClaims,
+        restores);
   }
 
   DeploymentView withoutCluster(UUID id) {
@@ -211,7 +220,8 @@ public record DeploymentView(
         tokens,
         topology.withoutCluster(id),
         history,
-        topicClaims);
+        topicClaims,
+        restores);
   }
 
   DeploymentView withProvisionedNode(UUID id, int node) {
@@ -249,7 +259,8 @@ public record DeploymentView(
         tokens,
         topology,
         history,
-        topicClaims);
+        topicClaims,
+        restores);
   }
 
   DeploymentView withTokens(String newTokens) {
@@ -262,7 +273,8 @@ public record DeploymentView(
         newTokens,
         topology,
         history,
-        topicClaims);
+        topicClaims,
+        restores);
   }
 
   DeploymentView withClaim(TopicClaims.Claim claim) {
@@ -275,7 +287,22 @@ public record DeploymentView(
         tokens,
         topology,
         history,
-        topicClaims.with(claim));
+        topicClaims.with(claim),
+        restores);
+  }
+
+  DeploymentView withRestore(RestoreRecord record) {
+    return new DeploymentView(
+        appliedIndex,
+        nextClusterNumber,
+        clusters,
+        deletedClusterIds,
+        replacements,
+        tokens,
+        topology,
+        history,
+        topicClaims,
+        restores.with(record));
   }
 
   DeploymentView withReplacement(int node, UUID newNodeId) {
@@ -290,6 +317,7 @@ public record DeploymentView(
         tokens,
         topology.withReplacedNode(node),
         history,
-        topicClaims);
+        topicClaims,
+        restores);
   }
 }

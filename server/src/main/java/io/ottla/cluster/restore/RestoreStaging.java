@@ -11,6 +11,7 @@ import io.ottla.cluster.restore.StageRestore.StagingStatus;
 import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketUrl;
@@ -21,16 +22,19 @@ import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,12 +45,14 @@ import org.slf4j.LoggerFactory;
  * <first data-dir>/.restore/<cluster id>/replay/   one copy of each group, during the replay
  * <first data-dir>/.restore/downloads/             see KeptDownloads
  * <data-dir>/.restore/<cluster id>/broker-k/       renamed when the cluster is created
+ * <first data-dir>/.restore/<cluster id>/complete  empty; written once all brokers are durable
  * }</pre>
  *
  * <h2>Invariants</h2>
  *
- * Only complete directories are installed, and at most once. All others are deleted: after a
- * failure or cancellation, when the controller stops asking for them, and at startup. The downloads
+ * Only complete directories are installed. They outlast a restart, because the cluster that they
+ * replace may already be deleted, and are kept until their restore has failed or their cluster is
+ * ready. Incomplete ones are deleted after a failure or cancellation, and at startup. The downloads
  * of a failed restore outlast that.
  *
  * <h2>Threads</h2>
@@ -55,10 +61,16 @@ import org.slf4j.LoggerFactory;
  * guards {@code tasks} and {@code closed}.
  */
 public final class RestoreStaging implements AutoCloseable {
+  /** The error of a restore from the bucket of a server that has none. */
+  public static final ServiceError NO_BUCKET =
+      ServiceError.of(
+          ErrorCode.NO_BUCKET,
+          "the server has no bucket: start it with --bucket, or restore with \"from\"");
+
   private static final Logger LOG = LoggerFactory.getLogger(RestoreStaging.class);
   private static final String DIRECTORY = ".restore";
   private static final String DOWNLOADS = "downloads";
-  private static final Duration ABANDON_TIMEOUT = Duration.ofMinutes(10);
+  private static final String COMPLETE = "complete";
   private static final Duration STATUS_WAIT = Duration.ofMillis(200);
 
   private final Disk disk;
@@ -69,6 +81,9 @@ public final class RestoreStaging implements AutoCloseable {
 
   /** By cluster id. Ended tasks remain, so that a delayed request cannot start them again. */
   private final Map<UUID, StagingTask> tasks = new HashMap<>();
+
+  /** The clusters whose directories are complete. Thread-safe. */
+  private final Set<UUID> complete = ConcurrentHashMap.newKeySet();
 
   private boolean closed;
 
@@ -93,9 +108,16 @@ public final class RestoreStaging implements AutoCloseable {
     this.freeStateBytes = freeStateBytes;
   }
 
-  /** Deletes the files of interrupted restores, and accepts requests from the controller. */
-  public void start(PeerQueries peers) {
-    roots.forEach(this::deleteExceptDownloads);
+  /** Deletes incomplete directories, and accepts requests from the controller. */
+  public void start(PeerQueries peers) throws IOException {
+    for (Path path : disk.list(roots.getFirst().path())) {
+      if (!path.endsWith(DOWNLOADS)
+          && disk.isDirectory(path)
+          && disk.exists(path.resolve(COMPLETE))) {
+        complete.add(UUID.fromString(path.getFileName().toString()));
+      }
+    }
+    roots.forEach(this::deleteIncomplete);
     downloads.expireLater();
     peers.registerHandler(StageRestore.class, this::stage);
     peers.registerHandler(
@@ -108,11 +130,7 @@ public final class RestoreStaging implements AutoCloseable {
 
   /** Returns this node's bucket. */
   public Bucket bucket() throws RestoreRejectedException {
-    return bucket.orElseThrow(
-        () ->
-            new RestoreRejectedException(
-                ErrorCode.NO_BUCKET,
-                "the server has no bucket: start it with --bucket, or restore with \"from\""));
+    return bucket.orElseThrow(() -> new RestoreRejectedException(NO_BUCKET));
   }
 
   /**
@@ -143,10 +161,13 @@ public final class RestoreStaging implements AutoCloseable {
 
   /** Starts the work for a request unless it is known, and waits briefly for it to end. */
   public StagingStatus stage(StageRestore request) throws IOException, InterruptedException {
+    if (isComplete(request.identity().clusterId())) {
+      return StagingStatus.COMPLETE;
+    }
     StagingTask task = findOrStart(request);
-    task.lastRequestNanos = System.nanoTime();
     var _ = task.ended.await(STATUS_WAIT.toNanos(), TimeUnit.NANOSECONDS);
-    return task.status;
+    StagingStatus status = task.status;
+    return isComplete(task.clusterId) ? StagingStatus.COMPLETE : status;
   }
 
   private synchronized StagingTask findOrStart(StageRestore request) throws InterruptedIOException {
@@ -155,7 +176,7 @@ public final class RestoreStaging implements AutoCloseable {
     }
     StagingTask task = tasks.get(request.identity().clusterId());
     if (task == null) {
-      tasks.values().forEach(StagingTask::cancel);
+      tasks.values().forEach(StagingTask::stop);
       task = new StagingTask(request);
       tasks.put(request.identity().clusterId(), task);
       task.thread.start();
@@ -167,36 +188,79 @@ public final class RestoreStaging implements AutoCloseable {
     return Optional.ofNullable(tasks.get(clusterId));
   }
 
-  /** Discards the directories of a cluster, unless they have been installed. Does not block. */
+  /** Returns whether this node has the complete directories of a cluster. */
+  public boolean isComplete(UUID clusterId) {
+    return complete.contains(clusterId);
+  }
+
+  /** Returns whether this process has been asked to stage a cluster. */
+  public boolean wasRequested(UUID clusterId) {
+    return find(clusterId).isPresent();
+  }
+
+  /** Stops the work for a cluster, and deletes its directories that are not installed. */
   public void cancel(UUID clusterId) {
-    find(clusterId).ifPresent(StagingTask::cancel);
+    find(clusterId).ifPresent(StagingTask::stop);
+    if (complete.remove(clusterId)) {
+      deleteFiles(clusterId);
+      downloads.expireLater();
+    }
+  }
+
+  /** Calls {@link #cancel} for each cluster that is not needed. */
+  public void discardUnless(Predicate<UUID> isNeeded) {
+    Set<UUID> known = new HashSet<>(complete);
+    synchronized (this) {
+      known.addAll(tasks.keySet());
+    }
+    known.stream().filter(isNeeded.negate()).forEach(this::cancel);
   }
 
   /**
    * Durably moves a cluster's broker directories into its log directory, which must exist. Does
-   * nothing if this node has no complete ones, for example after a restart.
+   * nothing if this node has no complete ones.
    *
    * @param isLocal tests whether a broker is still assigned to this node
    */
   public void install(ClusterIdentity identity, IntPredicate isLocal) throws IOException {
-    StagingTask task = find(identity.clusterId()).orElse(null);
-    if (task == null || !task.status.isComplete() || task.isClaimed.getAndSet(true)) {
-      return;
-    }
-    try {
+    if (isComplete(identity.clusterId())) {
       endRestore(Optional.empty());
-      for (int broker : task.request.brokers()) {
-        if (isLocal.test(broker)) {
-          Path target =
-              rootOf(broker).path().resolveSibling(ClusterLayout.directory(identity, broker));
-          disk.rename(task.brokerDirectory(broker).path(), target);
-          disk.forceDirectory(target.getParent());
-          disk.forceDirectory(task.brokerDirectory(broker).path().getParent());
+      for (ClusterIdentity.BrokerIdentity broker : identity.brokers()) {
+        if (isLocal.test(broker.id())) {
+          move(staged(identity, broker.id()).path(), installed(identity, broker.id()));
         }
       }
-    } finally {
-      task.released.countDown();
     }
+  }
+
+  /** Reverses {@link #install}, also a partial one. The brokers must never have started. */
+  public void uninstall(ClusterIdentity identity) throws IOException {
+    if (isComplete(identity.clusterId())) {
+      for (ClusterIdentity.BrokerIdentity broker : identity.brokers()) {
+        move(installed(identity, broker.id()), staged(identity, broker.id()).path());
+      }
+    }
+  }
+
+  private void move(Path from, Path to) throws IOException {
+    if (disk.exists(from) && !disk.exists(to)) {
+      disk.createDirectories(to.getParent());
+      disk.rename(from, to);
+      disk.forceDirectory(to.getParent());
+      disk.forceDirectory(from.getParent());
+    }
+  }
+
+  private ScratchDirectory staged(ClusterIdentity identity, int broker) {
+    return rootOf(broker).resolve(identity.clusterId().toString()).resolve("broker-" + broker);
+  }
+
+  private Path installed(ClusterIdentity identity, int broker) {
+    return rootOf(broker).path().resolveSibling(ClusterLayout.directory(identity, broker));
+  }
+
+  private Path markerOf(UUID clusterId) {
+    return roots.getFirst().path().resolve(clusterId.toString()).resolve(COMPLETE);
   }
 
   /** Selects the data directory that a broker of a new cluster gets. */
@@ -204,10 +268,11 @@ public final class RestoreStaging implements AutoCloseable {
     return roots.get((broker - 1) % roots.size());
   }
 
-  private void deleteExceptDownloads(ScratchDirectory root) {
+  private void deleteIncomplete(ScratchDirectory root) {
     try {
       for (Path path : disk.list(root.path())) {
-        if (!path.endsWith(DOWNLOADS)) {
+        if (!path.endsWith(DOWNLOADS)
+            && complete.stream().map(UUID::toString).noneMatch(path::endsWith)) {
           disk.deleteTree(path);
         }
       }
@@ -216,17 +281,26 @@ public final class RestoreStaging implements AutoCloseable {
     }
   }
 
-  private void delete(ScratchDirectory directory) {
+  /** Deletes the marker first, so that a crash leaves nothing that seems complete. */
+  private void deleteFiles(UUID clusterId) {
     try {
-      if (disk.exists(directory.path())) {
-        disk.deleteTree(directory.path());
+      Path marker = markerOf(clusterId);
+      if (disk.exists(marker)) {
+        disk.delete(marker);
+        disk.forceDirectory(marker.getParent());
+      }
+      for (ScratchDirectory root : roots) {
+        Path directory = root.path().resolve(clusterId.toString());
+        if (disk.exists(directory)) {
+          disk.deleteTree(directory);
+        }
       }
     } catch (IOException e) {
-      LOG.warn("failed to delete the temporary files of a restore: path={}", directory.path(), e);
+      LOG.warn("failed to delete the temporary files of a restore: id={}", clusterId, e);
     }
   }
 
-  /** Cancels all work, and blocks until it has stopped writing. */
+  /** Stops all work, and blocks until it has stopped writing. Complete directories remain. */
   @Override
   public void close() {
     List<StagingTask> all;
@@ -234,7 +308,7 @@ public final class RestoreStaging implements AutoCloseable {
       closed = true;
       all = List.copyOf(tasks.values());
     }
-    all.forEach(StagingTask::cancel);
+    all.forEach(StagingTask::stop);
     all.forEach(task -> Uninterruptibles.await(() -> task.thread.join()));
     downloads.cancelExpiry();
   }
@@ -242,41 +316,31 @@ public final class RestoreStaging implements AutoCloseable {
   /** The work for one restore. */
   private final class StagingTask {
     private final StageRestore request;
-    private final String directoryName;
+    private final UUID clusterId;
     private final Thread thread = Thread.ofPlatform().name("restore").daemon().unstarted(this::run);
-
-    /** Set by the installation or by the cancellation, whichever comes first. */
-    private final AtomicBoolean isClaimed = new AtomicBoolean();
 
     /** Opens when the directories are complete, or have been given up. */
     private final CountDownLatch ended = new CountDownLatch(1);
 
-    /** Opens when the remaining files may be deleted. */
-    private final CountDownLatch released = new CountDownLatch(1);
+    /** Changed under this task's monitor, so that a task that was stopped never completes. */
+    private volatile boolean isStopped;
 
-    private volatile long lastRequestNanos = System.nanoTime();
     private volatile StagingStatus status =
         new StagingStatus("reading restore points", 0, 0, false, Optional.empty());
 
     StagingTask(StageRestore request) {
       this.request = request;
-      this.directoryName = request.identity().clusterId().toString();
-    }
-
-    private ScratchDirectory brokerDirectory(int broker) {
-      return rootOf(broker).resolve(directoryName).resolve("broker-" + broker);
+      this.clusterId = request.identity().clusterId();
     }
 
     private void run() {
       IOException failure = new InterruptedIOException("the restore was cancelled");
+      boolean isComplete = false;
       try {
         write();
-        status = new StagingStatus("", 0, 0, true, Optional.empty());
-        ended.countDown();
-        while (!released.await(1, TimeUnit.MINUTES)) {
-          cancelIfAbandoned();
-        }
-      } catch (CancellationException | InterruptedException e) {
+        writeMarker();
+        isComplete = publishUnlessStopped();
+      } catch (CancellationException e) {
         LOG.info("restore cancelled: cluster={}", request.identity().name());
       } catch (IOException e) {
         failure = e;
@@ -284,21 +348,36 @@ public final class RestoreStaging implements AutoCloseable {
         LOG.error("replay failed: cluster={}", request.identity().name(), e);
         failure = new IOException(e);
       } finally {
-        status = new StagingStatus("deleting temporary files", 0, 0, false, Optional.empty());
-        roots.forEach(root -> delete(root.resolve(directoryName)));
         var outcome = StagingFailure.of(failure);
-        endRestore(Optional.of(outcome.code()));
+        if (!isComplete) {
+          status = new StagingStatus("deleting temporary files", 0, 0, false, Optional.empty());
+          deleteFiles(clusterId);
+          endRestore(Optional.of(outcome.code()));
+        }
+        // While the directories are complete, requests do not read this status.
         status = new StagingStatus("", 0, 0, false, Optional.of(outcome));
         ended.countDown();
       }
     }
 
+    private void writeMarker() throws IOException {
+      for (int broker : request.brokers()) {
+        disk.createDirectoriesDurably(staged(request.identity(), broker).path());
+      }
+      disk.createDirectoriesDurably(markerOf(clusterId).getParent());
+      disk.writeDurably(markerOf(clusterId), new byte[0]);
+    }
+
+    private synchronized boolean publishUnlessStopped() {
+      return !isStopped && complete.add(clusterId);
+    }
+
     private void write() throws IOException {
       try (ObjectStore external =
           request.from().map(url -> BucketUrl.parse(url).open()).orElse(null)) {
-        ScratchDirectory scratch = roots.getFirst().resolve(directoryName).resolve("replay");
+        ScratchDirectory scratch = roots.getFirst().resolve(clusterId.toString()).resolve("replay");
         ObjectStore store =
-            new RetryingStore(external == null ? bucket() : external, isClaimed::get);
+            new RetryingStore(external == null ? bucket() : external, () -> isStopped);
         var archive = new ClusterArchive(store, request.identity().name(), request.archiveId());
         if (archive.newestNumber() < request.restorePoint()) {
           throw new RestoreRejectedException(
@@ -311,7 +390,7 @@ public final class RestoreStaging implements AutoCloseable {
                   request,
                   chain,
                   scratch.keeping(downloads, chain),
-                  this::brokerDirectory,
+                  broker -> staged(request.identity(), broker),
                   this::report)
               .write(freeStateBytes.getAsLong());
         }
@@ -319,23 +398,14 @@ public final class RestoreStaging implements AutoCloseable {
     }
 
     private void report(String phase, long doneBytes, long totalBytes) {
-      cancelIfAbandoned();
-      if (isClaimed.get()) {
+      if (isStopped) {
         throw new CancellationException();
       }
       status = new StagingStatus(phase, doneBytes, totalBytes, false, Optional.empty());
     }
 
-    private void cancelIfAbandoned() {
-      if (System.nanoTime() - lastRequestNanos > ABANDON_TIMEOUT.toNanos()) {
-        cancel();
-      }
-    }
-
-    private void cancel() {
-      if (!isClaimed.getAndSet(true)) {
-        released.countDown();
-      }
+    private synchronized void stop() {
+      isStopped = true;
     }
   }
 }

@@ -7,8 +7,10 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.storage.segment.SegmentCache;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /**
  * The dependencies and settings that a cluster receives from its deployment.
@@ -31,5 +33,6 @@ record ClusterContext(
     IdleTracker controlPlaneTracker,
     boolean isMultiNode,
     PeerQueries peers,
+    Supplier<RestoreLog> restores,
     SafeMode safeMode,
     BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}

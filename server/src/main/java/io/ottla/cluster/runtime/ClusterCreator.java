@@ -13,6 +13,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Precedence;
+import io.ottla.state.metadata.RestoreRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -265,7 +266,8 @@ public final class ClusterCreator {
                 register(
                     provisioner.newIdentity(spec, nodes, precedenceOfCluster(spec.name())),
                     nodes,
-                    spec.kafkaPort()));
+                    spec.kafkaPort(),
+                    Optional.empty()));
   }
 
   /** Returns the precedence of a cluster that is created or restored now. */
@@ -315,16 +317,21 @@ public final class ClusterCreator {
   /**
    * Submits the creation of a cluster that has been placed. Requires the provisioning lock. After a
    * success, the caller must release the lock and call {@link #awaitReady}.
+   *
+   * @param restore see {@link ClusterRegistry#create}
    */
   ServiceResult<ClusterIdentity> register(
-      ClusterIdentity identity, List<Integer> nodes, OptionalInt kafkaPort) {
+      ClusterIdentity identity,
+      List<Integer> nodes,
+      OptionalInt kafkaPort,
+      Optional<RestoreRecord> restore) {
     PortAllocator ports = mode.portAllocator(deployment.snapshot(), identity.name(), nodes.size());
     boolean isSubmitted = false;
     var creation = new Creation(identity, new CompletableFuture<>());
     pending.put(identity.clusterId(), creation);
     try {
       int portSetting = kafkaPort.orElseGet(() -> ports.defaultSetting(isDefault(identity)));
-      var result = registry.create(identity, nodes, portSetting);
+      var result = registry.create(identity, nodes, portSetting, restore);
       isSubmitted = result instanceof ServiceResult.Ok;
       return result.map(_ -> identity);
     } catch (IOException e) {
@@ -359,7 +366,13 @@ public final class ClusterCreator {
 
   /** Waits until topics can be created in a cluster that has been registered. Holds no lock. */
   ServiceResult<Cluster> awaitReady(ClusterIdentity identity) {
-    UUID id = identity.clusterId();
+    return awaitReady(identity.clusterId(), "cluster " + identity.name());
+  }
+
+  /**
+   * Like {@link #awaitReady(ClusterIdentity)}, with the words that name the cluster in an error.
+   */
+  ServiceResult<Cluster> awaitReady(UUID id, String subject) {
     long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
     try {
       while (System.nanoTime() - deadlineNanos < 0) {
@@ -368,7 +381,7 @@ public final class ClusterCreator {
                 ? Optional.of("the server is stopping")
                 : registry.creationFailure(id);
         if (failure.isPresent()) {
-          return notReady(identity, failure.get());
+          return notReady(subject, failure.get());
         }
         Optional<Cluster> cluster = deployment.snapshot().find(id);
         if (cluster.isEmpty()) {
@@ -381,17 +394,11 @@ public final class ClusterCreator {
     } finally {
       pending.remove(id);
     }
-    return notReady(
-        identity,
-        "see GET /health/ready for the reason"
-            + (identity.restore().isPresent()
-                ? ". If several nodes have just restarted, delete it and repeat the restore"
-                : ""));
+    return notReady(subject, "see GET /health/ready for the reason");
   }
 
-  private static ServiceResult<Cluster> notReady(ClusterIdentity identity, String reason) {
+  private static ServiceResult<Cluster> notReady(String subject, String reason) {
     return ServiceResult.rejected(
-        ErrorCode.NOT_READY,
-        "cluster %s was created, but is not ready: %s".formatted(identity.name(), reason));
+        ErrorCode.NOT_READY, "%s was created, but is not ready: %s".formatted(subject, reason));
   }
 }

@@ -23,6 +23,7 @@ import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.segment.SegmentCache;
 import java.io.IOException;
@@ -176,6 +177,13 @@ final class ClusterProvisioner {
         .toList();
   }
 
+  /** Returns this node's copy of the latest restores. Never blocks. */
+  RestoreLog restores() {
+    return mode.nodes()
+        .map(nodes -> nodes.quorum().latestView().restores())
+        .orElseGet(deploymentFiles::restores);
+  }
+
   /** Creates the runtime of a cluster, without starting its brokers. */
   Cluster build(ClusterIdentity identity, ClusterStorage clusterStorage) {
     return Cluster.open(
@@ -193,6 +201,7 @@ final class ClusterProvisioner {
             controlPlaneTracker,
             mode.nodes().isPresent(),
             mode.peers(),
+            this::restores,
             config.safeMode(mode.nodes()),
             mode::newClusterMode),
         scrubThrottler,
@@ -222,6 +231,7 @@ final class ClusterProvisioner {
 
   /** Removes the remains of an earlier attempt, and reserves the cluster's number. */
   private Cluster buildNew(ClusterIdentity identity, int kafkaPort) throws IOException {
+    uninstallIfIncomplete(identity.logDirectory());
     for (Path directory : directories.clusterDirectories(identity.logDirectory())) {
       disk.deleteTree(directory);
     }
@@ -229,12 +239,22 @@ final class ClusterProvisioner {
     return build(identity, openStorage(ClusterFile.creating(identity, kafkaPort)));
   }
 
+  /**
+   * Saves the brokers of a restored cluster whose creation was interrupted, for the next attempt.
+   */
+  private void uninstallIfIncomplete(String logDirectory) throws IOException {
+    if (files.read(logDirectory) instanceof ReadResult.Intact(ClusterFile file)
+        && file.state() == ClusterFile.ClusterStage.CREATING) {
+      restoreStaging.uninstall(file.identity());
+    }
+  }
+
   private void createDirectories(Cluster cluster, IntPredicate isLocal, boolean isDataLost)
       throws IOException {
     cluster.brokerDirectories().markCreating();
     deploymentFiles.add(cluster.identity().logDirectory());
     boolean isRestored = cluster.identity().restore().isPresent();
-    if (isRestored && !isDataLost) {
+    if (isRestored) {
       restoreStaging.install(cluster.identity(), isLocal);
     }
     // A restored broker never starts as an empty voter: without its files, it is rebuilt.
@@ -250,9 +270,15 @@ final class ClusterProvisioner {
     Cluster cluster = buildNew(identity, kafkaPort);
     try {
       createDirectories(cluster, _ -> true, false);
-      // Order matters: after a restart, a ready broker without journals has lost its data.
-      cluster.start();
-      cluster.brokerDirectories().markReady();
+      if (identity.restore().isPresent()) {
+        // Order matters: only brokers that have never started can be uninstalled.
+        cluster.brokerDirectories().markReady();
+        cluster.start();
+      } else {
+        // Order matters: after a restart, a ready broker without journals has lost its data.
+        cluster.start();
+        cluster.brokerDirectories().markReady();
+      }
     } catch (IOException e) {
       cluster.close();
       throw e;
@@ -433,6 +459,7 @@ final class ClusterProvisioner {
    * next startup finds them and completes the removal.
    */
   void remove(String logDirectory) throws IOException {
+    uninstallIfIncomplete(logDirectory);
     for (Path directory : directories.clusterDirectories(logDirectory)) {
       for (Path entry : disk.list(directory)) {
         if (!ClusterFiles.isClusterFile(entry)) {

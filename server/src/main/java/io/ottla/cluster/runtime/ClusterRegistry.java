@@ -3,6 +3,8 @@ package io.ottla.cluster.runtime;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.RestoreLog;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.util.List;
@@ -30,9 +32,31 @@ interface ClusterRegistry {
   /**
    * Durably records a cluster with this identity on these nodes, and starts to open it. Does not
    * wait for it to become ready.
+   *
+   * @param restore the committed record of the restore that has staged the cluster, if any. It is
+   *     stored in the same step, which also deletes the cluster that it replaces
    */
-  ServiceResult<Done> create(ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort)
+  ServiceResult<Done> create(
+      ClusterIdentity identity,
+      List<Integer> assignedNodes,
+      int kafkaPort,
+      Optional<RestoreRecord> restore)
       throws IOException;
+
+  /** Returns the node of each broker of an existing cluster, in the order of the broker ids. */
+  List<Integer> assignedNodes(ClusterIdentity identity);
+
+  /** Returns this node's copy of the latest restores. Never blocks. */
+  RestoreLog restores();
+
+  /** Confirms that {@link #restores} is up to date. May block on a read barrier. */
+  ServiceResult<Done> confirmRestores();
+
+  /**
+   * Durably stores the status of a restore. Fails with {@code BACKUP_RUNNING} if {@link
+   * RestoreLog#validate} objects. The caller must not hold the provisioning lock.
+   */
+  ServiceResult<Done> recordRestore(RestoreRecord record);
 
   /** Returns why it is of no use to wait for a new cluster, if that is so. Never blocks. */
   Optional<String> creationFailure(UUID clusterId);
@@ -49,7 +73,10 @@ interface ClusterRegistry {
    */
   Optional<ServiceResult<Done>> delete(String name);
 
-  /** Returns the clusters that the controller quorum lists, even those that are not open here. */
+  /**
+   * Returns the clusters that are recorded, and so exist even if they are not open here. May omit
+   * those that are open.
+   */
   List<ClusterIdentity> replicatedClusters();
 
   /**

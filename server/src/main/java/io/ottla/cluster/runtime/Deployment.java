@@ -55,6 +55,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final ClusterRegistry registry;
   private final ClusterCreator creator;
   private final ClusterRestorer restorer;
+  private final RestoreTracker restoreTracker;
   private final TopicClaimer topicClaimer;
   private volatile List<Cluster> clusters = List.of();
   private volatile List<OfflineCluster> offlineClusters = List.of();
@@ -70,7 +71,8 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     this.config = config;
     this.mode = mode;
     this.registry = mode.newRegistry(provisioner, this);
-    this.restorer = new ClusterRestorer(this, config, provisioner.restoreStaging());
+    this.restorer = new ClusterRestorer(this, config, registry, provisioner.restoreStaging());
+    this.restoreTracker = new RestoreTracker(this, registry);
     this.creator = new ClusterCreator(this, config, mode, provisioner, registry);
     this.topicClaimer = new TopicClaimer(this, registry);
   }
@@ -118,8 +120,9 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       ClusterProvisioner provisioner =
           ClusterProvisioner.open(config, new LogDirectories(realPaths), mode);
       Deployment deployment = new Deployment(directoryLock, provisioner, config, mode);
-      ExistingClusters existing = provisioner.loader().openExisting();
       provisioner.restoreStaging().start(mode.peers());
+      ExistingClusters existing = provisioner.loader().openExisting();
+      deployment.restoreTracker.start();
       new TopicRestoreSpace(deployment, config).registerHandler(mode.peers());
       deployment.offlineClusters = existing.offlineClusters();
       for (Cluster cluster : existing.clusters()) {
@@ -206,6 +209,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   /** Returns the creator of clusters from backups. */
   public ClusterRestorer restorer() {
     return restorer;
+  }
+
+  /** Returns the runner of restores, which keeps their status. */
+  public RestoreTracker restoreTracker() {
+    return restoreTracker;
   }
 
   /** Returns the creator of new clusters. */
@@ -563,7 +571,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     mode.transferLeaderships(clusters);
   }
 
-  /** Returns whether {@link #beginShutdown} has been called. */
+  /** Returns whether {@link #beginShutdown} or {@link #close} has been called. */
   public boolean isStopping() {
     return isStopping;
   }
@@ -576,6 +584,8 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   /** Shuts down all clusters gracefully and unlocks the data directories. */
   @Override
   public void close() throws IOException {
+    isStopping = true;
+    restoreTracker.close();
     registry.close();
     provisioner.restoreStaging().close();
     List<Thread> closeThreads = new ArrayList<>();

@@ -2,13 +2,18 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.directory.identity.ClusterFile;
+import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.RestoreLog;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,9 +22,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The mode of a deployment that consists of this process only. Immutable. */
 final class SingleNodeDeployment implements DeploymentMode {
+  private static final Logger LOG = LoggerFactory.getLogger(SingleNodeDeployment.class);
   private static final int DEFAULT_BROKERS = 3;
 
   private final DeploymentConfig config;
@@ -97,7 +105,39 @@ final class SingleNodeDeployment implements DeploymentMode {
   private record LocalRegistry(ClusterProvisioner provisioner, Deployment deployment)
       implements ClusterRegistry {
     @Override
-    public void start() {}
+    public void start() {
+      try {
+        installRestoredCluster();
+      } catch (IOException e) {
+        LOG.error("failed to install a restored cluster; the next start tries again", e);
+      }
+      if (restores().unfinished().filter(RestoreRecord::isCommitted).isPresent()) {
+        Thread.ofVirtual().name("restore-monitor").start(deployment.restoreTracker()::settle);
+      } else {
+        deployment.restoreTracker().settle();
+      }
+    }
+
+    /**
+     * Completes the committed restore, if there is one, and discards all other staged brokers. Can
+     * be repeated after a crash at any point.
+     */
+    private void installRestoredCluster() throws IOException {
+      ClusterFile file = provisioner.deploymentFiles().restoredCluster().orElse(null);
+      if (file != null
+          && provisioner.restoreStaging().isComplete(file.identity().clusterId())
+          && deployment.snapshot().find(file.identity().clusterId()).isEmpty()) {
+        Optional<Cluster> replaced = deployment.find(file.identity().name());
+        if (replaced.isPresent()) {
+          deployment.deleteLocal(replaced.get());
+        }
+        deployment.add(provisioner.create(file.identity(), file.kafkaPort()));
+      }
+      provisioner.restoreStaging().discardUnless(_ -> false);
+      if (file != null) {
+        provisioner.deploymentFiles().setRestores(restores(), Optional.empty());
+      }
+    }
 
     @Override
     public int featureLevel() {
@@ -117,16 +157,69 @@ final class SingleNodeDeployment implements DeploymentMode {
 
     @Override
     public ServiceResult<Done> create(
-        ClusterIdentity identity, List<Integer> assignedNodes, int kafkaPort) throws IOException {
-      deployment.add(provisioner.create(identity, kafkaPort));
+        ClusterIdentity identity,
+        List<Integer> assignedNodes,
+        int kafkaPort,
+        Optional<RestoreRecord> restore)
+        throws IOException {
+      if (restore.isPresent()) {
+        provisioner
+            .deploymentFiles()
+            .setRestores(
+                restores().with(restore.get()),
+                Optional.of(ClusterFile.creating(identity, kafkaPort)));
+        installRestoredCluster();
+      } else if (!replicatedClusters().isEmpty()) {
+        return notInstalled();
+      } else {
+        deployment.add(provisioner.create(identity, kafkaPort));
+      }
       return ServiceResult.ok(Done.DONE);
+    }
+
+    @Override
+    public List<Integer> assignedNodes(ClusterIdentity identity) {
+      return Collections.nCopies(identity.brokers().size(), 1);
+    }
+
+    @Override
+    public RestoreLog restores() {
+      return provisioner.deploymentFiles().restores();
+    }
+
+    @Override
+    public ServiceResult<Done> confirmRestores() {
+      return ServiceResult.ok(Done.DONE);
+    }
+
+    @Override
+    public ServiceResult<Done> recordRestore(RestoreRecord record) {
+      return deployment.underProvisioningLock(
+          () -> {
+            Optional<String> objection = restores().validate(record);
+            if (objection.isPresent()) {
+              return ServiceResult.rejected(ErrorCode.BACKUP_RUNNING, objection.get());
+            }
+            try {
+              DeploymentFiles files = provisioner.deploymentFiles();
+              files.setRestores(restores().with(record), files.restoredCluster());
+              return ServiceResult.ok(Done.DONE);
+            } catch (IOException e) {
+              return ServiceResult.rejected(
+                  ErrorCode.NOT_COMMITTED,
+                  "the status of the restore cannot be written: " + e.getMessage());
+            }
+          });
     }
 
     @Override
     public Optional<String> creationFailure(UUID clusterId) {
       return deployment.snapshot().find(clusterId).isPresent()
           ? Optional.empty()
-          : Optional.of("another request has deleted it");
+          : Optional.of(
+              replicatedClusters().isEmpty()
+                  ? "another request has deleted it"
+                  : "a disk operation failed: see the log, and restart the server");
     }
 
     @Override
@@ -144,12 +237,21 @@ final class SingleNodeDeployment implements DeploymentMode {
 
     @Override
     public List<ClusterIdentity> replicatedClusters() {
-      return List.of();
+      return provisioner.deploymentFiles().restoredCluster().map(ClusterFile::identity).stream()
+          .toList();
     }
 
     @Override
     public ServiceResult<Done> confirmClusters(Optional<String> name) {
-      return ServiceResult.ok(Done.DONE);
+      boolean areOpen =
+          replicatedClusters().stream()
+              .filter(identity -> name.orElse(identity.name()).equals(identity.name()))
+              .allMatch(identity -> deployment.snapshot().find(identity.clusterId()).isPresent());
+      return areOpen ? ServiceResult.ok(Done.DONE) : notInstalled();
+    }
+
+    private static ServiceResult<Done> notInstalled() {
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "a restored cluster is not installed yet");
     }
 
     @Override

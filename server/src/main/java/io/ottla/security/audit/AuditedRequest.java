@@ -62,6 +62,26 @@ public final class AuditedRequest {
         .orElse(function);
   }
 
+  /**
+   * Like {@link #inCurrentScope}, for a function that may run after the response has been sent.
+   * Operations that it leaves running are logged as failed.
+   */
+  public static <T, R> Function<T, R> afterResponse(Function<T, R> function) {
+    AuditedRequest request = current().orElse(null);
+    if (request == null) {
+      return function;
+    }
+    Origin origin = request.origin.get();
+    var detached = new AuditedRequest(request.log, () -> origin);
+    return argument -> {
+      try {
+        return detached.call(() -> function.apply(argument));
+      } finally {
+        detached.fail("interrupted", false);
+      }
+    };
+  }
+
   static Optional<AuditedRequest> current() {
     return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
   }

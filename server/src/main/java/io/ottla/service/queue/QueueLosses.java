@@ -117,6 +117,12 @@ public final class QueueLosses {
     return ofAllJobs(cluster, operation, partitionsOf(cluster, cluster.view().queues()));
   }
 
+  /** Counts all present jobs, because those that the restore point has are not known yet. */
+  public static QueueLosses ofRewind(ServingCluster cluster) {
+    String operation = "rewinding cluster " + cluster.name();
+    return ofAllJobs(cluster, operation, partitionsOf(cluster, cluster.view().queues()));
+  }
+
   private static QueueLosses ofAllJobs(
       ServingCluster cluster, String operation, List<QueuePartition> partitions) {
     return new QueueLosses(cluster, operation, USE_FORCE, partitions, _ -> QueueState.NEVER);

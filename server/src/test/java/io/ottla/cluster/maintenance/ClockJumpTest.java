@@ -17,6 +17,7 @@ import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.admin.backup.CreateBackup;
 import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.service.admin.backup.TestRestores;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.ProduceEvents;
@@ -190,8 +191,8 @@ class ClockJumpTest {
     var selector = new BackupSelector(Optional.of(location), Optional.empty(), Optional.empty());
     try (var coordinators = GroupCoordinators.start(deployment)) {
       value(
-          new RestoreBackup(deployment, coordinators, time)
-              .restoreCluster(selector, false, false, RestoreProgress.NONE));
+          new TestRestores(new RestoreBackup(deployment, coordinators, time))
+              .cluster(selector, false, false, RestoreProgress.NONE));
     }
   }
 

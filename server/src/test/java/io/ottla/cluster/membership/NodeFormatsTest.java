@@ -11,6 +11,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.TopicClaims;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -84,6 +85,10 @@ class NodeFormatsTest {
               List.of("c2"),
               Map.of("u", 1L)));
 
+  private static final DeploymentCommand RESTORE =
+      DeploymentCommand.recordRestore(
+          RestoreRecord.running(new UUID(0, 9), 1, 1_000, false, Optional.of(new UUID(0, 1))));
+
   private static ClusterIdentity cluster() {
     var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
     return new ClusterIdentity(
@@ -151,9 +156,11 @@ class NodeFormatsTest {
           .isNotInstanceOf(DeploymentState.Rejected.class);
       state.restore(Optional.of(state.capture().state()));
     }
-    ByteBuffer claim = ByteBuffer.wrap(NodeJson.write(CLAIM));
-    golden.add("entry " + ++index, claim);
-    state.apply(new Entry(index, 1, 1_000, claim));
+    for (DeploymentCommand command : List.of(CLAIM, RESTORE)) {
+      ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
+      golden.add("entry " + ++index, payload);
+      state.apply(new Entry(index, 1, 1_000, payload));
+    }
     state.restore(Optional.of(state.capture().state()));
     golden.add("the state after it", state.capture().state());
     golden.verify();
@@ -167,7 +174,7 @@ class NodeFormatsTest {
                 SPLIT_COMMANDS.stream().flatMap(command -> command.topologyCommand().stream())))
         .<Class<?>>map(Object::getClass)
         .containsOnly(TopologyCommand.class.getPermittedSubclasses());
-    assertThat(Stream.of(COMMANDS, SPLIT_COMMANDS, List.of(CLAIM)).flatMap(List::stream))
+    assertThat(Stream.of(COMMANDS, SPLIT_COMMANDS, List.of(CLAIM, RESTORE)).flatMap(List::stream))
         .map(DeploymentCommand::kind)
         .containsOnly(DeploymentCommand.CommandKind.values());
   }

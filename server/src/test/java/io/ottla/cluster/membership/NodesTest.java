@@ -164,7 +164,8 @@ class NodesTest {
       for (Nodes node : nodes) {
         ClusterIdentity created =
             node.controllerClient()
-                .create(cluster("c" + i + "-" + node.members().id()), 0, List.of(1));
+                .create(
+                    cluster("c" + i + "-" + node.members().id()), 0, List.of(1), Optional.empty());
 
         assertThat(node.quorum().view().cluster(created.clusterId())).isPresent();
       }
@@ -271,7 +272,12 @@ class NodesTest {
     ClusterIdentity identity = cluster(name);
     Awaitility.await()
         .ignoreExceptions() // until a controller is elected
-        .untilAsserted(() -> nodes.get(index).controllerClient().create(identity, 0, List.of(1)));
+        .untilAsserted(
+            () ->
+                nodes
+                    .get(index)
+                    .controllerClient()
+                    .create(identity, 0, List.of(1), Optional.empty()));
     return identity.clusterId();
   }
 

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
@@ -124,7 +125,10 @@ class QuorumRecoveryTest {
   @Tag("soak")
   void returningNodesWithAnUndoneLayoutChangeStayFenced() throws Exception {
     stop(3, 4);
-    running.get(1).controllerClient().create(NodesTest.cluster("undone"), 0, List.of(1, 2, 3));
+    running
+        .get(1)
+        .controllerClient()
+        .create(NodesTest.cluster("undone"), 0, List.of(1, 2, 3), Optional.empty());
     eventually(() -> !view(2).clusters().isEmpty());
     stop(1, 2);
     start(3);

@@ -35,7 +35,7 @@ class ClusterCreatorTest {
           .deployment()
           .withProvisioningLock(
               () -> {
-                value(creator.register(main, nodes, OptionalInt.empty()));
+                value(creator.register(main, nodes, OptionalInt.empty(), Optional.empty()));
 
                 assertThat(
                         CompletableFuture.supplyAsync(

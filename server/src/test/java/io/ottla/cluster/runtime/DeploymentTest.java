@@ -265,7 +265,10 @@ class DeploymentTest {
         first.creator().preview(Optional.empty()).orElseThrow().identity().orElseThrow();
     value(
         first.underProvisioningLock(
-            () -> first.creator().register(identity, List.of(1, 1, 1), OptionalInt.empty())));
+            () ->
+                first
+                    .creator()
+                    .register(identity, List.of(1, 1, 1), OptionalInt.empty(), Optional.empty())));
     assertThat(new Readiness(first).reasonsNotReady())
         .as("a creation does not make the server unready")
         .isEmpty();

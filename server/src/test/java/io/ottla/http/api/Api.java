@@ -98,6 +98,36 @@ final class Api {
     return send("POST", path, body);
   }
 
+  /** See {@link io.ottla.testkit.Api#restore(String, JsonNode)}. The body may use single quotes. */
+  Response restore(String query, String body) {
+    return awaitRestore(post("/restore?" + query, body.replace('\'', '"')));
+  }
+
+  Response restore(String body) {
+    return restore("", body);
+  }
+
+  /** Waits for the restore that a request has started, if it has. */
+  Response awaitRestore(Response started) {
+    return started.status() == 202
+        ? awaitRestore(started.json().required("id").asString())
+        : started;
+  }
+
+  /** Waits for the restore with this id. */
+  Response awaitRestore(String id) {
+    var started = io.ottla.testkit.Api.object().put("id", id).put("state", "running");
+    try (var api = new io.ottla.testkit.Api(URI.create("http://127.0.0.1:" + port.getAsInt()))) {
+      var outcome = api.awaitRestore(new io.ottla.testkit.Api.Reply(202, started));
+      String type = outcome.status() == 201 ? "application/json" : "application/problem+json";
+      return new Response(outcome.status(), type, outcome.body().toString());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
   /** Sends a POST request with headers, given as alternating names and values. */
   Response post(String path, byte[] body, String... headers) {
     HttpRequest.Builder request =

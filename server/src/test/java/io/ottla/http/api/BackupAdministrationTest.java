@@ -89,16 +89,18 @@ class BackupAdministrationTest {
       assertThat(api.delete("/cluster/c1").status()).isEqualTo(204);
       await().until(() -> backup(api).get("state").asString().equals("deleted"));
 
-      api.post("/restore", "{\"drill\":true}").ok(201);
-      assertThat(api.get("/restore").ok(200).get("state").asString()).isEqualTo("succeeded");
+      api.restore("{\"drill\":true}").ok(201);
+      assertThat(api.get("/restore").ok(200).findValuesAsString("state"))
+          .containsExactly("succeeded");
       assertThat(backup(api).get("state").asString()).isEqualTo("drill");
       api.delete("/backup/c1").problem(409, "backup_in_use");
       assertThat(api.delete("/cluster/c1").status()).isEqualTo(204);
 
       assertThat(api.delete("/backup/c1").status()).isEqualTo(204);
       assertThat(objects.list("")).isEmpty();
-      api.post("/restore", "{}").problem(404, "backup_not_found");
-      assertThat(api.get("/restore").ok(200).get("state").asString()).isEqualTo("failed");
+      api.restore("{}").problem(404, "backup_not_found");
+      assertThat(api.get("/restore").ok(200).findValuesAsString("state"))
+          .containsExactly("failed", "succeeded");
     }
   }
 
@@ -241,7 +243,7 @@ class BackupAdministrationTest {
 
       Api api = nodes.api(1);
       api.post("/cluster/c1/backup", "{}").ok(200);
-      api.post("/restore", "{\"cluster\":\"c1\",\"topics\":\"t\",\"as\":\"copy\"}").ok(201);
+      api.restore("{\"cluster\":\"c1\",\"topics\":\"t\",\"as\":\"copy\"}").ok(201);
 
       assertThat(api.get("/events?topic=copy&partition=0&offset=0").ok(200).get("events"))
           .hasSize(1);
@@ -280,6 +282,10 @@ class BackupAdministrationTest {
     "/restore?topics=, topics",
     "/restore?topics=t&drill=true, drill",
     "/restore?into=c&take_over=true, take_over",
+    "/restore?topics=t&rewind=true, rewind",
+    "/restore?force=true, force",
+    "/restore?rewind=true&at=2020-01-01T00:00:00Z, cluster",
+    "/restore?rewind=true&cluster=c1, at",
     "/restore?commits=false, commits",
     "/restore?queues=replay, queues",
     "/cluster/c1/backup?to=/b&take_over=true, take_over"

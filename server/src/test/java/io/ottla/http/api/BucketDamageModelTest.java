@@ -294,7 +294,7 @@ class BucketDamageModelTest {
   }
 
   private static void assertRestorable(Api api, String topic, List<Integer> values) {
-    api.post("/restore?topics=%s&as=%s-copy".formatted(topic, topic), "{}").ok(201);
+    api.restore("topics=%s&as=%s-copy".formatted(topic, topic), "{}").ok(201);
     assertThat(valuesOf(new TieredTopic(api, topic + "-copy").read("offset=0"))).isEqualTo(values);
   }
 }

@@ -142,7 +142,7 @@ class BucketDamageTest {
       Api.Response response =
           isCopy
               ? backUp(api, "\"to\":\"%s\"".formatted(target))
-              : api.post("/restore?topics=t&as=copy", "{}");
+              : api.restore("topics=t&as=copy", "{}");
       response.problem(422, "damaged_backup");
 
       backUp(api, "").ok(200);
@@ -210,7 +210,7 @@ class BucketDamageTest {
       backUp(api, "").problem(422, "damaged_backup");
       api.send("DELETE", "/cluster/c1", "").ok(204);
 
-      api.post("/restore", "{\"at\":\"%s\"}".formatted(before)).problem(422, "damaged_backup");
+      api.restore("{\"at\":\"%s\"}".formatted(before)).problem(422, "damaged_backup");
     }
   }
 

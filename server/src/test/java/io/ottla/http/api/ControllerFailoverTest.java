@@ -12,6 +12,7 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.HookedDisk;
 import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.service.admin.backup.TestRestores;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.testkit.HangTimeout;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Tests that multi-step requests on three nodes either complete or fail cleanly when leadership
@@ -181,10 +183,8 @@ class ControllerFailoverTest {
         };
 
     var result =
-        nodes
-            .services(oldController)
-            .restoreBackup()
-            .restoreTopics(backup.selector(), request, moveWhileCopying);
+        new TestRestores(nodes.services(oldController).restoreBackup())
+            .topics(backup.selector(), request, moveWhileCopying);
 
     assertThat(TestDeployment.error(result).detail()).contains("nothing was restored");
     ensureAllReady();
@@ -194,23 +194,20 @@ class ControllerFailoverTest {
   }
 
   @Test
-  void restoreOfEarlierControllerTermIsNotReported(@TempDir Path backups) throws Exception {
+  void statusOfARestoreSurvivesElections(@TempDir Path backups) throws Exception {
     createTopic("c1", "reported");
     TestBackup backup = TestBackup.create(controller(), "c1", backups);
     int oldController = nodes.controllerId();
     backup.restore(controller(), "topics=reported&as=reported-copy").ok(201);
-    assertThat(restoreState()).isEqualTo("succeeded");
+    JsonNode first = controller().get("/restore").ok(200).at("/restores/0");
 
     nodes.moveController();
     backup.restore(controller(), "topics=reported&as=reported-copy").problem(409, "topic_exists");
-    assertThat(restoreState()).isEqualTo("failed");
     nodes.moveControllerTo(oldController);
 
-    assertThat(restoreState()).isEqualTo("none");
-  }
-
-  private static String restoreState() {
-    return controller().get("/restore").ok(200).get("state").asString();
+    JsonNode latest = controller().get("/restore").ok(200);
+    assertThat(latest.findValuesAsString("state")).startsWith("failed", "succeeded");
+    assertThat(controller().get("/restore/" + first.get("id").asString()).ok(200)).isEqualTo(first);
   }
 
   private static void moveControllerDuringRestore(int oldController, boolean regainsLeadership)
@@ -282,7 +279,8 @@ class ControllerFailoverTest {
                 Optional.empty(),
                 Precedence.FIRST),
             KafkaPorts.NONE,
-            NODE_IDS);
+            NODE_IDS,
+            Optional.empty());
   }
 
   @ParameterizedTest

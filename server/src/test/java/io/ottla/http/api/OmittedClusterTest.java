@@ -146,7 +146,7 @@ class OmittedClusterTest {
       post(api, "/cluster", "{'name':'live','num_brokers':1}").ok(201);
       createTopic(api, "orders", "live").ok(201);
 
-      post(api, "/restore", "{'from':'%s'}".formatted(backup)).ok(201);
+      api.restore("{'from':'%s'}".formatted(backup)).ok(201);
 
       assertThat(clusterOf(publish(api, "orders"), 201)).isEqualTo("live");
       assertThat(clusterOf(post(api, "/topic", "{'name':'new'}"), 201)).isEqualTo("live");
@@ -272,7 +272,7 @@ class OmittedClusterTest {
 
       var restore =
           CompletableFuture.runAsync(
-              () -> post(api, "/restore", "{'from':'%s'}".formatted(backup)).ok(201),
+              () -> api.restore("{'from':'%s'}".formatted(backup)).ok(201),
               Thread::startVirtualThread);
       while (!restore.isDone()) {
         assertThat(clusterOf(publish(api, "orders"), 201)).isEqualTo("staging");
@@ -301,10 +301,10 @@ class OmittedClusterTest {
     for (List<String> order : List.of(clusters, clusters.reversed())) {
       try (var server = EmbeddedDeployment.open(disks.resolve(order.getFirst()))) {
         Api api = server.api();
-        post(api, "/restore", "{'from':'%s'}".formatted(backups.resolve(order.getFirst()))).ok(201);
+        api.restore("{'from':'%s'}".formatted(backups.resolve(order.getFirst()))).ok(201);
         publish(api, order.getFirst().equals("live") ? "tests" : "orders")
             .problem(404, "topic_not_found");
-        post(api, "/restore", "{'from':'%s'}".formatted(backups.resolve(order.getLast()))).ok(201);
+        api.restore("{'from':'%s'}".formatted(backups.resolve(order.getLast()))).ok(201);
         assertFirstTopicsAreServed(api);
       }
     }

@@ -62,12 +62,12 @@ class PartialRestoreTest {
     try (var server = DamagedBucket.open(replacement, bucket.settings())) {
       Api api = server.api();
 
-      api.post("/restore?cluster=c1&topics=orders&into=c2", "{}").ok(201);
+      api.restore("cluster=c1&topics=orders&into=c2", "{}").ok(201);
 
       new TieredTopic(api, "orders").awaitReadableFrom(0);
-      String clicks = "/restore?cluster=c1&topics=clicks&into=c2";
-      assertThat(api.post(clicks, "{}").text()).contains("damaged_backup", "--accept-loss");
-      assertRestOfClicks(api, api.post(clicks + "&accept_loss=true", "{}").ok(201));
+      String clicks = "cluster=c1&topics=clicks&into=c2";
+      assertThat(api.restore(clicks, "{}").text()).contains("damaged_backup", "--accept-loss");
+      assertRestOfClicks(api, api.restore(clicks + "&accept_loss=true", "{}").ok(201));
     }
   }
 
@@ -76,9 +76,9 @@ class PartialRestoreTest {
     backUpAndDamageClicks();
     try (var server = DamagedBucket.open(replacement, bucket.settings())) {
       Api api = server.api();
-      api.post("/restore?take_over=true", "{}").problem(422, "damaged_backup");
+      api.restore("take_over=true", "{}").problem(422, "damaged_backup");
 
-      JsonNode restored = api.post("/restore?take_over=true&accept_loss=true", "{}").ok(201);
+      JsonNode restored = api.restore("take_over=true&accept_loss=true", "{}").ok(201);
 
       assertRestOfClicks(api, restored);
       new TieredTopic(api, "orders").awaitReadableFrom(0);
@@ -112,14 +112,14 @@ class PartialRestoreTest {
       bucket.damageSegment(Damage.REMOVED, topic, 0);
       if (isUndo) {
         api.send("DELETE", "/topic/t?force=true", "").ok(204);
-        api.post("/restore?topics=t&accept_loss=true", "{}").ok(201);
+        api.restore("topics=t&accept_loss=true", "{}").ok(201);
         assertDelayedJobsAreLost(api);
         return;
       }
     }
     bucket.store.heal();
     try (var server = DamagedBucket.open(replacement, bucket.settings())) {
-      server.api().post("/restore?take_over=true&accept_loss=true", "{}").ok(201);
+      server.api().restore("take_over=true&accept_loss=true", "{}").ok(201);
       assertDelayedJobsAreLost(server.api());
     }
   }
@@ -139,9 +139,9 @@ class PartialRestoreTest {
     }
     try (var server = DamagedBucket.open(replacement, bucket.settings())) {
       Api api = server.api();
-      api.post("/restore?take_over=true", "{}").problem(422, "damaged_backup");
+      api.restore("take_over=true", "{}").problem(422, "damaged_backup");
 
-      JsonNode restored = api.post("/restore?take_over=true&accept_loss=true", "{}").ok(201);
+      JsonNode restored = api.restore("take_over=true&accept_loss=true", "{}").ok(201);
 
       assertThat(restored.required("lost").findValuesAsString("last_offset")).containsExactly("9");
       var topic = new TieredTopic(api, "t");
@@ -174,7 +174,7 @@ class PartialRestoreTest {
     try (var server = DamagedBucket.open(replacement, bucket.settings())) {
       Api api = server.api();
 
-      JsonNode restored = api.post("/restore?take_over=true&accept_loss=true", "{}").ok(201);
+      JsonNode restored = api.restore("take_over=true&accept_loss=true", "{}").ok(201);
 
       assertThat(restored.required("lost").findValuesAsString("last_offset"))
           .containsExactly(Integer.toString(segments - 2));
@@ -201,7 +201,7 @@ class PartialRestoreTest {
             hasDownloaded.compareAndSet(false, request.key().contains("/segment/"));
             return hasDownloaded.get() && request.key().contains("/wal/");
           });
-      server.api().post("/restore?" + query, "{}").problem(422, "damaged_backup");
+      server.api().restore("" + query, "{}").problem(422, "damaged_backup");
       assertThat(segmentDownloadsSince(before)).isEqualTo(4);
       bucket.store.heal();
     }
@@ -213,7 +213,7 @@ class PartialRestoreTest {
     try (var server = DamagedBucket.open(replacement, bucket.settings())) {
       int before = bucket.store.requests().size();
 
-      server.api().post("/restore?" + query, "{}").ok(201);
+      server.api().restore("" + query, "{}").ok(201);
 
       assertThat(segmentDownloadsSince(before)).as("the overwritten file").isOne();
       var topic = new TieredTopic(server.api(), "t");
@@ -241,7 +241,7 @@ class PartialRestoreTest {
           Fault.UNAVAILABLE,
           request ->
               request.operation() == Operation.CREATE && request.key().contains("/snapshot/"));
-      server.api().post("/restore?take_over=true", "{}").ok(201);
+      server.api().restore("take_over=true", "{}").ok(201);
     }
     bucket.store.heal();
     bucket.damage(Damage.FLIPPED_BIT, bucket.keysContaining("/restore-point/").getFirst(), 200);

@@ -66,6 +66,7 @@ class PermissionsTest {
       DELETE /backup/none/leases/none | o
       GET /backup/none/progress | o
       GET /restore | o
+      GET /restore/none | o
       POST /restore | o
       DELETE /cluster/none | o
       DELETE /cluster?log_directory=none | o

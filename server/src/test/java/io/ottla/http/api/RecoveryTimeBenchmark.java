@@ -12,6 +12,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.service.admin.backup.TestRestores;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
@@ -60,11 +61,11 @@ class RecoveryTimeBenchmark {
 
     try (var server = open(directory.resolve("restored"), BucketSettings.of(slow))) {
       var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
-      RestoreBackup restores = server.services().restoreBackup();
+      var restores = new TestRestores(server.services().restoreBackup());
       measure(
           "a cluster of " + LOCAL_MIB + " MiB",
           slow,
-          () -> restores.restoreCluster(newest, true, false, RestoreProgress.NONE));
+          () -> restores.cluster(newest, true, false, RestoreProgress.NONE));
 
       assertThat(
               slow.requests().stream()
@@ -85,7 +86,7 @@ class RecoveryTimeBenchmark {
       measure(
           "its offloaded topic of 100 MiB",
           slow,
-          () -> restores.restoreTopics(newest, request, RestoreProgress.NONE));
+          () -> restores.topics(newest, request, RestoreProgress.NONE));
     }
   }
 

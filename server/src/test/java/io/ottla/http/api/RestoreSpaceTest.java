@@ -59,7 +59,7 @@ class RestoreSpaceTest {
     bucket.limitToCurrentSize();
 
     try (var replacement = SecondServerTest.open(directory.resolve("new"), bucket, retention)) {
-      replacement.api().post("/restore", "{}").ok(201);
+      replacement.api().restore("{}").ok(201);
 
       SecondServerTest.assertHistoryIsReadable(replacement.api());
     }

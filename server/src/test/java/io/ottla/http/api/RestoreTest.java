@@ -4,13 +4,11 @@ import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.BackupVerifier;
-import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
@@ -22,6 +20,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.service.admin.backup.TestRestores;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
@@ -39,6 +38,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -179,10 +179,8 @@ class RestoreTest {
   void drillPausesWebhooksAndNeverWritesToTheBucket() throws IOException {
     try (var server = open()) {
       value(
-          server
-              .services()
-              .restoreBackup()
-              .restoreCluster(NEWEST, false, true, RestoreProgress.NONE));
+          new TestRestores(server.services().restoreBackup())
+              .cluster(NEWEST, false, true, RestoreProgress.NONE));
 
       assertThat(events(server.api(), "t")).isEqualTo(originalEvents);
       assertThat(server.api().get("/webhook/w").ok(200).get("paused").asBoolean()).isTrue();
@@ -212,18 +210,15 @@ class RestoreTest {
             post(server.api(), "/cluster", "{'name':'other'}").problem(503, "not_ready");
             assertThat(error(restore(server.services(), NEWEST)).code())
                 .isEqualTo(ErrorCode.BACKUP_RUNNING);
-            if (phase.equals("starting the cluster")) {
+            if (phase.equals("taking over the backup")) {
               throw new CancellationException();
             }
           };
-      assertThatThrownBy(
-              () ->
-                  server
-                      .services()
-                      .restoreBackup()
-                      .restoreCluster(NEWEST, true, false, cancelAtLastStep))
-          .isInstanceOf(CancellationException.class);
+      var cancelled =
+          new TestRestores(server.services().restoreBackup())
+              .cluster(NEWEST, true, false, cancelAtLastStep);
 
+      assertThat(error(cancelled).detail()).contains("interrupted");
       assertThat(server.deployment().onlineClusters()).isEmpty();
       assertThat(store.list("c-")).isEqualTo(original.list("c-"));
       value(restore(server.services(), NEWEST));
@@ -243,15 +238,15 @@ class RestoreTest {
     var source = new BackupSelector(Optional.empty(), Optional.of("c"), Optional.empty());
     try (var server = open()) {
       Api api = server.api();
-      RestoreBackup restores = server.services().restoreBackup();
+      var restores = new TestRestores(server.services().restoreBackup());
       RestoreProgress cancelWhileCopying =
           (phase, _, _) -> {
             if (phase.equals("copying events")) {
               throw new CancellationException();
             }
           };
-      assertThatThrownBy(() -> restores.restoreTopics(source, request, cancelWhileCopying))
-          .isInstanceOf(CancellationException.class);
+      assertThat(error(restores.topics(source, request, cancelWhileCopying)).detail())
+          .contains("interrupted");
       api.get("/topic/t").problem(404, "topic_not_found");
       eventually(
           () ->
@@ -261,12 +256,17 @@ class RestoreTest {
                   .noneMatch(partition -> partition.topicName().equals("t")));
 
       assertThat(
-              value(restores.restoreTopics(source, request, RestoreProgress.NONE)).missingQueues())
+              value(restores.topics(source, request, RestoreProgress.NONE))
+                  .required("missing_queues"))
+          .extracting(JsonNode::asString)
           .containsExactly("q");
-      assertThat(value(restores.restoreTopics(source, renamed, RestoreProgress.NONE)).groups())
+      assertThat(
+              value(restores.topics(source, renamed, RestoreProgress.NONE))
+                  .required("groups")
+                  .asInt())
           .isZero();
 
-      assertThat(error(restores.restoreTopics(source, request, RestoreProgress.NONE)).code())
+      assertThat(error(restores.topics(source, request, RestoreProgress.NONE)).code())
           .isEqualTo(ErrorCode.TOPIC_EXISTS);
       post(api, "/events", NUMBERED_PUBLISH.formatted(producerId)).problem(409, "producer_expired");
       publish(api, 4);
@@ -288,8 +288,8 @@ class RestoreTest {
       post(api, "/cluster", "{'name':'d','num_brokers':1}").ok(201);
       register(api, "d", "money", record("Money", "euros", "string"), "");
 
-      post(api, "/restore", "{'cluster':'c','into':'d','topics':'sales','as':'old'}").ok(201);
-      post(api, "/restore", "{'cluster':'c','into':'d','topics':'mixed'}").ok(201);
+      api.restore("{'cluster':'c','into':'d','topics':'sales','as':'old'}").ok(201);
+      api.restore("{'cluster':'c','into':'d','topics':'mixed'}").ok(201);
 
       post(api, "/events", "{'topic':'old','value':{'price':{'cents':6}}}").ok(201);
       post(api, "/events", "{'topic':'old','value':{'price':6}}").problem(422, "schema_violation");
@@ -299,7 +299,7 @@ class RestoreTest {
       assertThat(api.get("/registry/d/subjects/money/versions/latest").text()).contains("euros");
       assertThat(api.get("/registry/d/subjects").text()).doesNotContain("unused", "sales-value");
 
-      post(api, "/restore", "{'cluster':'c','into':'all'}").ok(201);
+      api.restore("{'cluster':'c','into':'all'}").ok(201);
 
       assertThat(api.get("/registry/all/subjects").ok(200).valueStream().map(JsonNode::asString))
           .containsExactly("Note", "money", "sales-value", "unused");
@@ -323,7 +323,9 @@ class RestoreTest {
                     Optional.of(newName),
                     Optional.empty(),
                     false);
-            return error(server.services().restoreBackup().restoreTopics(NEWEST, request, noReplay))
+            return error(
+                    new TestRestores(server.services().restoreBackup())
+                        .topics(NEWEST, request, noReplay))
                 .code();
           };
 
@@ -338,20 +340,31 @@ class RestoreTest {
     var request =
         new RestoreBackup.RestoreRequest(
             Optional.of("d"), List.of("t"), Optional.empty(), Optional.empty(), false);
-    EmbeddedDeployment stopped = open();
-    RestoreProgress stopWhileCopying =
-        (phase, _, _) -> {
-          if (phase.equals("copying events")) {
-            assertThatCode(stopped::close).doesNotThrowAnyException();
-            throw new CancellationException();
-          }
-        };
-    assertThatThrownBy(
-            () ->
-                stopped.services().restoreBackup().restoreTopics(NEWEST, request, stopWhileCopying))
-        .isInstanceOf(CancellationException.class);
+    AtomicBoolean isCopying = new AtomicBoolean();
+    String id;
+    try (var stopped = open()) {
+      RestoreProgress waitWhileCopying =
+          (phase, _, _) -> {
+            if (phase.equals("copying events")) {
+              isCopying.set(true);
+              await().until(stopped.deployment()::isStopping);
+              throw new CancellationException();
+            }
+          };
+      id =
+          value(
+                  stopped
+                      .services()
+                      .restoreBackup()
+                      .restoreTopics(NEWEST, request, false, waitWhileCopying))
+              .record()
+              .id()
+              .toString();
+      await().untilTrue(isCopying);
+    }
 
     try (var server = open()) {
+      server.api().awaitRestore(id).problem(409, "restore_failed");
       eventually(() -> server.api().get("/health/ready").ok(200));
       eventually(
           () ->
@@ -360,7 +373,7 @@ class RestoreTest {
                           .partitions())
                   .noneMatch(partition -> partition.topicName().equals("t")));
 
-      post(server.api(), "/restore", "{'cluster':'c','into':'d','topics':'t'}").ok(201);
+      server.api().restore("{'cluster':'c','into':'d','topics':'t'}").ok(201);
 
       assertThat(events(server.api(), "t")).isEqualTo(originalEvents);
     }
@@ -397,10 +410,8 @@ class RestoreTest {
 
       value(restore(server.services(), NEWEST));
       value(
-          server
-              .services()
-              .restoreBackup()
-              .restoreTopics(
+          new TestRestores(server.services().restoreBackup())
+              .topics(
                   NEWEST,
                   new RestoreBackup.RestoreRequest(
                       Optional.empty(), List.of("t"), Optional.of("u"), Optional.empty(), false),
@@ -414,10 +425,8 @@ class RestoreTest {
     try (var withoutBucket = EmbeddedDeployment.open(directory.resolve("second"))) {
       var selector = new BackupSelector(Optional.of(copy), Optional.empty(), Optional.empty());
       value(
-          withoutBucket
-              .services()
-              .restoreBackup()
-              .restoreCluster(selector, false, false, RestoreProgress.NONE));
+          new TestRestores(withoutBucket.services().restoreBackup())
+              .cluster(selector, false, false, RestoreProgress.NONE));
 
       assertThat(events(withoutBucket.api(), "t").findValues("uid")).isEqualTo(uids);
     }
@@ -425,7 +434,7 @@ class RestoreTest {
 
   @ParameterizedTest
   @ValueSource(ints = {3, 6})
-  void nodesRestoreTheirDeletedClusterAndRebuildWhatARestartDiscards(int brokers) throws Exception {
+  void nodesRestoreTheirDeletedClusterAlthoughOneOfThemIsStopped(int brokers) throws Exception {
     InstantSource clock = InstantSource.system();
     try (var nodes =
         EmbeddedNodes.bootstrap(
@@ -452,10 +461,8 @@ class RestoreTest {
       value(nodes.deployment(controller).deleteCluster("c"));
 
       value(
-          nodes
-              .services(controller)
-              .restoreBackup()
-              .restoreCluster(
+          new TestRestores(nodes.services(controller).restoreBackup())
+              .cluster(
                   NEWEST,
                   false,
                   false,
@@ -492,7 +499,7 @@ class RestoreTest {
       nodes.createCluster("d");
       Api follower = nodes.api(nodes.controllerId() % 3 + 1);
 
-      post(follower, "/restore", "{'cluster':'c','into':'d','topics':'sales'}").ok(201);
+      follower.restore("{'cluster':'c','into':'d','topics':'sales'}").ok(201);
 
       for (int node : nodes.ids()) {
         assertThat(events(nodes.api(node), "sales").findValuesAsString("cents"))
@@ -522,7 +529,7 @@ class RestoreTest {
       eventually(() -> backUpNow(controller));
       List<Long> terms = await().until(() -> terms(controller), known -> known.size() == 3);
 
-      post(api, "/restore", "{'topics':'t'}").ok(201);
+      api.restore("{'topics':'t'}").ok(201);
 
       eventually(() -> assertThat(api.get("/queue/q").ok(200).get("ready").asInt()).isEqualTo(3));
       eventually(
@@ -540,7 +547,7 @@ class RestoreTest {
   }
 
   @Test
-  void restoreThatTwoNodesHaveLostServesNothingAndCanBeRepeated() throws Exception {
+  void restoreCompletesAlthoughTwoNodesRestartBeforeItIsCommitted() throws Exception {
     BrokerSettings settings = settings(BucketSettings.of(new MemoryStore()));
     try (var single = EmbeddedDeployment.open(directory.resolve("single"), settings)) {
       post(single.api(), "/cluster", "{'name':'c','num_brokers':3}").ok(201);
@@ -564,20 +571,11 @@ class RestoreTest {
             }
           };
 
-      var failed =
-          nodes
-              .services(controller)
-              .restoreBackup()
-              .restoreCluster(NEWEST, true, false, restartOthers);
+      value(
+          new TestRestores(nodes.services(controller).restoreBackup())
+              .cluster(NEWEST, true, false, restartOthers));
 
-      assertThat(error(failed).detail()).endsWith("delete it and repeat the restore");
-      assertThat(nodes.api(controller).get("/events?partition=0&topic=t").status()).isEqualTo(503);
-
-      // The restarts may have caused an election, and another one would end a forwarded request.
-      Api api = nodes.api(nodes.controllerId());
-      api.delete("/cluster/c?force=true").ok(204);
-      post(api, "/restore", "{}").ok(201);
-
+      Api api = nodes.api(controller);
       assertThat(events(api, "t").findValuesAsString("value")).containsExactly("1");
     }
   }
@@ -592,9 +590,9 @@ class RestoreTest {
         .withBucket(bucket);
   }
 
-  private static ServiceResult<RestorePointSummary> restore(
-      Services services, BackupSelector selector) {
-    return services.restoreBackup().restoreCluster(selector, true, false, RestoreProgress.NONE);
+  private static ServiceResult<JsonNode> restore(Services services, BackupSelector selector) {
+    return new TestRestores(services.restoreBackup())
+        .cluster(selector, true, false, RestoreProgress.NONE);
   }
 
   private static Cluster cluster(Deployment deployment) {

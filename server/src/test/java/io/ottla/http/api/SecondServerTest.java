@@ -73,11 +73,10 @@ class SecondServerTest {
     List<ObjectInfo> before = copy.list("");
 
     try (var replacement = open("replacement", copy)) {
-      assertThat(replacement.api().post("/restore", "{}").text())
-          .contains("\\\"from\\\"", "expire");
+      assertThat(replacement.api().restore("{}").text()).contains("\\\"from\\\"", "expire");
       assertThat(copy.list("")).isEqualTo(before);
 
-      replacement.api().post("/restore?take_over=true", "{}").ok(201);
+      replacement.api().restore("take_over=true", "{}").ok(201);
       assertHistoryIsReadable(replacement.api());
     }
   }
@@ -90,17 +89,17 @@ class SecondServerTest {
       createHistory(production.api());
       production.api().post("/cluster/c/backup?to=" + copy, "{}").ok(200);
 
-      staging.api().post("/restore?from=" + copy, "{}").problem(409, "cluster_exists");
+      staging.api().restore("from=" + copy, "{}").problem(409, "cluster_exists");
 
-      staging.api().post("/restore?drill=true&from=" + copy, "{}").ok(201);
+      staging.api().restore("drill=true&from=" + copy, "{}").ok(201);
       staging.api().delete("/cluster/c").ok(204);
       assertThat(store.listDirectories("")).hasSize(1);
       production.api().delete("/cluster/c").ok(204);
       eventually(() -> assertThat(staging.api().get("/backup").text()).contains("deleted"));
       String deleted = store.listDirectories("").getFirst();
-      staging.api().post("/restore?from=" + copy, "{}").ok(201);
+      staging.api().restore("from=" + copy, "{}").ok(201);
       staging.api().post("/cluster/c/backup", "{}").ok(200);
-      production.api().post("/restore?cluster=" + deleted, "{}").problem(409, "cluster_exists");
+      production.api().restore("cluster=" + deleted, "{}").problem(409, "cluster_exists");
     }
   }
 
@@ -116,7 +115,7 @@ class SecondServerTest {
       assertThat(damageOf(production.api().post("/backup/list?from=" + copy, "{}")))
           .isEqualTo("null");
       assertThat(damageOf(staging.api().get("/backup"))).isEqualTo("null");
-      staging.api().post("/restore?drill=true", "{}").ok(201);
+      staging.api().restore("drill=true", "{}").ok(201);
       assertThat(damageOf(staging.api().get("/backup"))).isEqualTo("null");
     }
   }
@@ -131,10 +130,10 @@ class SecondServerTest {
         var staging = open("staging", store)) {
       createHistory(production.api());
 
-      assertThat(staging.api().post("/restore", "{}").text()).contains("heartbeat", "take_over");
+      assertThat(staging.api().restore("{}").text()).contains("heartbeat", "take_over");
 
       production.api().post("/cluster/c/backup", "{}").ok(200);
-      staging.api().post("/restore?take_over=true", "{}").ok(201);
+      staging.api().restore("take_over=true", "{}").ok(201);
     }
   }
 
@@ -145,10 +144,10 @@ class SecondServerTest {
       try (var production = open(directory.resolve("production"), store, Duration.ofDays(1))) {
         production.api().post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
         production.api().post("/cluster/c/backup", "{}").ok(200);
-        api.post("/restore", "{}").problem(429, "backup_running");
+        api.restore("{}").problem(429, "backup_running");
       }
 
-      api.post("/restore", "{}").ok(201);
+      api.restore("{}").ok(201);
       api.post("/cluster/c/backup", "{}").ok(200);
 
       assertThat(objects("/lease/")).isEmpty();
@@ -167,7 +166,7 @@ class SecondServerTest {
     List<ObjectInfo> segments = objects("/segment/");
     try (var staging = open("staging", store)) {
       Api api = staging.api();
-      api.post("/restore", "{}").ok(201);
+      api.restore("{}").ok(201);
       api.delete("/topic/t").ok(204);
       awaitCollection(api, store, store.listDirectories("").getFirst());
       assertThat(objects("/segment/")).containsAnyElementsOf(segments);
@@ -197,7 +196,7 @@ class SecondServerTest {
     }
     String stagingTime;
     try (var staging = open(directory.resolve("staging"), store, retention)) {
-      staging.api().post("/restore", "{}").ok(201);
+      staging.api().restore("{}").ok(201);
       eventually(() -> staging.api().post("/events", "{\"topic\":\"t\",\"value\":-1}").ok(201));
       stagingTime = staging.api().post("/cluster/c/backup", "{}").ok(200).get("time").asString();
     }
@@ -206,15 +205,15 @@ class SecondServerTest {
       assertHistoryIsReadable(api);
       api.delete("/topic/t").ok(204);
 
-      api.post("/restore?topics=t&at=" + stagingTime, "{}").problem(409, "backup_fenced");
-      api.post("/restore?topics=t&as=fenced", "{}").ok(201);
+      api.restore("topics=t&at=" + stagingTime, "{}").problem(409, "backup_fenced");
+      api.restore("topics=t&as=fenced", "{}").ok(201);
       new TieredTopic(api, "fenced").awaitReadableFrom(0);
 
       api.post("/cluster/c/backup?take_over=true", "{}").ok(200);
-      Api.Response undo = api.post("/restore?topics=t", "{}");
+      Api.Response undo = api.restore("topics=t", "{}");
       undo.problem(409, "backup_fenced");
       String ownTime = undo.text().replaceFirst("(?s).*with \\W+at\\W+ (\\S+Z).*", "$1");
-      api.post("/restore?topics=t&at=" + ownTime, "{}").ok(201);
+      api.restore("topics=t&at=" + ownTime, "{}").ok(201);
       assertHistoryIsReadable(api);
     }
   }
@@ -225,13 +224,13 @@ class SecondServerTest {
         var staging = open("staging", store)) {
       createHistory(production.api());
 
-      assertThat(staging.api().post("/restore?topics=t", "{}").text())
+      assertThat(staging.api().restore("topics=t", "{}").text())
           .contains("cluster_exists", "\\\"into\\\"");
-      staging.api().post("/restore?topics=t&into=test", "{}").ok(201);
+      staging.api().restore("topics=t&into=test", "{}").ok(201);
       staging.api().post("/cluster/test/backup", "{}").ok(200);
 
       production.api().delete("/topic/t").ok(204);
-      production.api().post("/restore?topics=t", "{}").ok(201);
+      production.api().restore("topics=t", "{}").ok(201);
       assertHistoryIsReadable(production.api());
     }
   }

@@ -28,7 +28,7 @@ record TestBackup(Path directory) {
 
   /** Sends {@code POST /restore} with the given query parameters. */
   Api.Response restore(Api api, String query) {
-    return api.post("/restore?from=" + url() + "&" + query, "{}");
+    return api.restore("from=" + url() + "&" + query, "{}");
   }
 
   BackupSelector selector() {

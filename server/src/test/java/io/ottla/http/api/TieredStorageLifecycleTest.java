@@ -151,8 +151,8 @@ class TieredStorageLifecycleTest {
       assertThat(server.deployment().deleteCluster("c1").toOptional()).isPresent();
       loseFirstSegment();
 
-      assertThat(api.post("/restore?drill=true", "{}").text()).contains("damaged_backup");
-      assertThat(api.post("/restore", "{}").text()).contains("damaged_backup");
+      assertThat(api.restore("drill=true", "{}").text()).contains("damaged_backup");
+      assertThat(api.restore("{}").text()).contains("damaged_backup");
     }
   }
 

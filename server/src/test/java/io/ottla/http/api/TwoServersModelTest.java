@@ -47,6 +47,7 @@ class TwoServersModelTest {
     INITIALIZE_BUCKET,
     CREATE_CLUSTER,
     RESTORE,
+    RESTORE_EARLIER,
     REWIND,
     DRILL,
     RESTORE_TOPIC,
@@ -143,7 +144,7 @@ class TwoServersModelTest {
 
     void run(Command command) throws IOException {
       Api api = second.api();
-      String restore = "/restore?cluster=" + backup;
+      String restore = "cluster=" + backup;
       switch (command) {
         case STOP_OR_START_FIRST -> stopOrStartFirst();
         case BACK_UP_FIRST ->
@@ -157,11 +158,12 @@ class TwoServersModelTest {
         case START_IMAGE_OF_FIRST -> cloneFirst(true);
         case INITIALIZE_BUCKET -> api.post("/backup/init", "{}");
         case CREATE_CLUSTER -> api.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}");
-        case RESTORE -> api.post(restore, "{}");
-        case REWIND -> api.post(restore + "&at=" + oldestRestorePoint(), "{}");
-        case DRILL -> api.post(restore + "&drill=true", "{}");
-        case RESTORE_TOPIC -> api.post(restore + "&topics=t", "{}");
-        case RESTORE_FROM_COPY -> api.post("/restore?from=" + directory.resolve("copy"), "{}");
+        case RESTORE -> api.restore(restore, "{}");
+        case RESTORE_EARLIER -> api.restore(restore + "&at=" + oldestRestorePoint(), "{}");
+        case REWIND -> api.restore("cluster=c&rewind=true&at=" + oldestRestorePoint(), "{}");
+        case DRILL -> api.restore(restore + "&drill=true", "{}");
+        case RESTORE_TOPIC -> api.restore(restore + "&topics=t", "{}");
+        case RESTORE_FROM_COPY -> api.restore("from=" + directory.resolve("copy"), "{}");
         case BACK_UP -> api.post("/cluster/c/backup", "{}");
         case BACK_UP_TO_A_DIRECTORY ->
             api.post("/cluster/c/backup?to=" + directory.resolve("other"), "{}");

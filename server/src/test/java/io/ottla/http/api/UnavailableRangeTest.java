@@ -270,9 +270,9 @@ class UnavailableRangeTest {
 
     copied.problem(422, "damaged_backup");
     assertThat(copied.text()).contains("incomplete", "offsets 10 to " + (endOfLoss - 1));
-    String restore = "/restore?topics=t&as=copy&from=" + copy;
-    assertThat(api.post(restore, "{}").text()).contains("A restore with accept_loss");
-    api.post(restore + "&accept_loss=true", "{}").ok(201);
+    String restore = "topics=t&as=copy&from=" + copy;
+    assertThat(api.restore(restore, "{}").text()).contains("A restore with accept_loss");
+    api.restore(restore + "&accept_loss=true", "{}").ok(201);
     assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
         .isEqualTo(allEventsExcept(10, endOfLoss));
   }
@@ -302,7 +302,7 @@ class UnavailableRangeTest {
               assertThat(rejected.error().code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
               assertThat(rejected.error().detail()).contains("incomplete", "offsets 10 to 19");
             });
-    api.post("/restore?topics=t&as=copy&accept_loss=true&from=" + copy, "{}").ok(201);
+    api.restore("topics=t&as=copy&accept_loss=true&from=" + copy, "{}").ok(201);
     assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
         .isEqualTo(allEventsExcept(10, 20));
   }
@@ -351,7 +351,7 @@ class UnavailableRangeTest {
     JsonNode backup = backUp(api, "\"take_over\":true,\"accept_loss\":true").ok(200);
 
     assertThat(backup.required("lost").findValuesAsString("last_offset")).containsExactly("29");
-    api.post("/restore?topics=t&as=copy", "{}").ok(201);
+    api.restore("topics=t&as=copy", "{}").ok(201);
     assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
         .isEqualTo(range(CLOSED_EVENTS, EVENTS));
   }

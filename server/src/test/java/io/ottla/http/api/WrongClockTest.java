@@ -19,6 +19,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.service.admin.backup.BackupSelector;
+import io.ottla.service.admin.backup.TestRestores;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
@@ -180,10 +181,8 @@ class WrongClockTest {
 
       var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
       assertThat(
-              server
-                  .services()
-                  .restoreBackup()
-                  .restoreCluster(newest, false, false, RestoreProgress.NONE)
+              new TestRestores(server.services().restoreBackup())
+                  .cluster(newest, false, false, RestoreProgress.NONE)
                   .toOptional())
           .isPresent();
 

@@ -24,10 +24,17 @@ import tools.jackson.databind.JsonNode;
 
 /** Tests that {@code openapi.yaml} follows {@code docs/api-conventions.md}. */
 class ApiConventionsTest {
-  /** Lists that clients cannot grow: those of nodes and of backups, and a sample. */
+  /**
+   * Lists that clients cannot grow: those of nodes, backups and the latest restores, and a sample.
+   */
   private static final Set<String> UNPAGED =
       Set.of(
-          "/node", "/backup", "/backup/list", "/backup/{name}/leases", "/topic/{name}/rejections");
+          "/node",
+          "/backup",
+          "/backup/list",
+          "/backup/{name}/leases",
+          "/restore",
+          "/topic/{name}/rejections");
 
   /** The names of other ways of paging. */
   private static final String OTHER_PAGING = "after|next|page.*|max_(?!record_bytes|deliveries).*";

@@ -150,6 +150,7 @@ final class RouteSamples {
       DELETE /backup/none/leases/none
       GET /backup/none/progress
       GET /restore
+      GET /restore/none
       POST /restore {"name":"none"}
       POST /topic {"name":"mine","configs":{"retention.ms":"1000"}}
       PATCH /topic/none {"configs":{"retention.ms":"1000"}}

@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.routing.Route;
 import io.ottla.http.server.EmptyDeployment;
@@ -194,9 +195,9 @@ class AuditedOperationsTest {
       POST /backup/list?from=$backup
         revealed backup.list / from=$backup
       POST /restore?from=$backup&topics=m&as=restored
-        changed topic.restore c1/c1 from=$backup topics=[restored] as=restored queues=continue restore_point=*
+        changed topic.restore c1/c1 id=* from=$backup topics=[restored] as=restored queues=continue restore_point=*
       POST /restore?from=$backup
-        failed cluster.restore c1/c1 from=$backup take_over=false drill=false restore_point=* cluster_exists
+        failed cluster.restore c1/c1 id=* from=$backup take_over=false drill=false restore_point=* cluster_exists
       DELETE /backup/c1?force=true
         failed backup.delete /c1 force=true no_bucket
       DELETE /backup/c1/leases/old
@@ -223,7 +224,7 @@ class AuditedOperationsTest {
       """
       GET /, GET /favicon.ico, GET /openapi.yaml, GET /docs, GET /docs/{file}, GET /console, GET /console/{file},
       GET /health/live, GET /health/ready, GET /metrics, GET /history, GET /limits, GET /feature, GET /node,
-      GET /caller, GET /audit, GET /token, GET /backup, GET /backup/{name}/progress, GET /restore,
+      GET /caller, GET /audit, GET /token, GET /backup, GET /backup/{name}/progress, GET /restore, GET /restore/{id},
       GET /backup/{name}/leases,
       GET /cluster, GET /cluster/{name}, GET /cluster/{name}/check,
       GET /topic, GET /topic/{name}, GET /topic/{name}/volume, GET /topic/{name}/rejections,
@@ -293,12 +294,27 @@ class AuditedOperationsTest {
   @Test
   void httpRequestsGiveTheirEntriesWithoutSecrets() throws Exception {
     for (HttpCase each : httpCases()) {
-      expect(each.request(), () -> server.http("root", each.request()).body(), each.entries());
+      expect(each.request(), () -> sendAndAwaitRestore(each.request()), each.entries());
     }
 
     assertThat(mismatches).isEmpty();
     assertThat(server.ok("root", "GET /audit?limit=1000").toString())
         .doesNotContain("s3cr3t", "whsec_");
+  }
+
+  /** A restore logs its entry in the background, before it ends. */
+  private static Object sendAndAwaitRestore(String request) throws Exception {
+    Object body = server.http("root", request).body();
+    if (request.startsWith("POST /restore")) {
+      await()
+          .until(
+              () ->
+                  !server
+                      .ok("root", "GET /restore")
+                      .findValuesAsString("state")
+                      .contains("running"));
+    }
+    return body;
   }
 
   @Test

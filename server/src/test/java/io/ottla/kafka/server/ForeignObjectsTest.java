@@ -69,6 +69,7 @@ class ForeignObjectsTest {
       DELETE /backup/c1/leases/none
       GET /backup/c1/progress
       GET /restore
+      GET /restore/none
       POST /restore
       PATCH /cluster/c1 {}
       DELETE /cluster/c1

@@ -7,6 +7,7 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand.BeginVoterMove;
 import io.ottla.service.admin.NodeDescription.ReassignmentDescription;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +33,8 @@ class AdministerNodesTest {
             "",
             topology,
             DeploymentView.EMPTY.history(),
-            TopicClaims.NONE);
+            TopicClaims.NONE,
+            RestoreLog.EMPTY);
 
     assertThat(AdministerNodes.describeMoves(view, Map.of()))
         .containsExactly(

@@ -480,9 +480,7 @@ class KafkaTransactionsIT {
   /** Backs up the topic, restores it under a new name, and returns that name. */
   private String backUpAndRestoreTopic(Path backup) throws Exception {
     api.post("/cluster/c1/backup", Api.object().put("to", backup.toString())).expect(200);
-    api.post(
-            "/restore?topics=" + name + "&as=again-" + name,
-            Api.object().put("from", backup.toString()))
+    api.restore("topics=" + name + "&as=again-" + name, Api.object().put("from", backup.toString()))
         .expect(201);
     return "again-" + name;
   }

@@ -44,6 +44,13 @@ record Caller(HttpClient client, int httpPort, int kafkaPort, String token) {
     return reply.body();
   }
 
+  /** Like {@link #send}, for a request that starts a restore. See {@link Api#awaitRestore}. */
+  Reply restore(String request) throws Exception {
+    try (Api api = new Api(URI.create("http://:" + token + "@127.0.0.1:" + httpPort))) {
+      return api.awaitRestore(send(request));
+    }
+  }
+
   void assertForbidden(String request) throws Exception {
     assertProblem(send(request), 403, "forbidden");
   }

@@ -141,7 +141,7 @@ final class MatrixServer implements AutoCloseable {
     process.kill();
     Files.move(directory.resolve("data"), directory.resolve("lost-data"));
     launch();
-    admin.ok("POST /restore {'take_over':true}");
+    admin.restore("POST /restore {'take_over':true}").expect(201);
     awaitReady();
   }
 

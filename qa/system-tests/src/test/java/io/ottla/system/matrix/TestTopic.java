@@ -81,7 +81,7 @@ final class TestTopic {
   void backUpAndRestore(String query) throws Exception {
     JsonNode time = admin.ok("POST /cluster/main/backup {}").required("time");
     admin.ok("DELETE /topic/" + name + "?force=true");
-    lastChange = admin.send("POST /restore?topics=%s%s {'at':%s}".formatted(name, query, time));
+    lastChange = admin.restore("POST /restore?topics=%s%s {'at':%s}".formatted(name, query, time));
     assertThat(lastChange.status()).as("%s", lastChange).isBetween(200, 201);
   }
 

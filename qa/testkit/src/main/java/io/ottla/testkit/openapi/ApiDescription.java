@@ -21,6 +21,7 @@ public final class ApiDescription {
           "listBackups",
           "backUpCluster",
           "restoreBackup",
+          "getRestore",
           "deleteBackup",
           "getBackupProgress",
           "replaceNode",

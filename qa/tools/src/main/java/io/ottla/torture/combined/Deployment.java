@@ -174,8 +174,7 @@ final class Deployment implements AutoCloseable {
     JsonNode request =
         Api.object().put("at", at.toString()).put(isDrill ? "drill" : "take_over", true);
     try (Api api = new Api(nodes.getFirst().url(), READY_TIMEOUT)) {
-      Instant time =
-          Instant.parse(api.post("/restore", request).expect(201).required("time").asString());
+      Instant time = Instant.parse(api.restore(request).expect(201).required("time").asString());
       if (time.isAfter(at)) {
         throw new IOException("asked for " + at + ", but got the restore point of " + time);
       }

@@ -63,7 +63,7 @@ final class Backups {
 
   /** Restores the cluster, and returns the response. */
   JsonNode restoreCluster(JsonNode options) throws IOException, InterruptedException {
-    return send("/restore", options).expect(201);
+    return restore(options).expect(201);
   }
 
   void requireBackupFails(String... anyCode) throws IOException, InterruptedException {
@@ -72,13 +72,17 @@ final class Backups {
 
   /** Requires that a restore of the cluster fails, and leaves no cluster. */
   void requireRestoreFails(JsonNode options, String code) throws IOException, InterruptedException {
-    requireProblem(send("/restore", options), code);
+    requireProblem(restore(options), code);
     deployment.api(1).get("/cluster/" + Deployment.CLUSTER).expect(404);
   }
 
   /** Sends a request to a deployment without faults of nodes, whose first response counts. */
   private Api.Reply send(String path, JsonNode body) throws IOException, InterruptedException {
     return deployment.await(path + " responds", node -> node.post(path, body));
+  }
+
+  private Api.Reply restore(JsonNode options) throws IOException, InterruptedException {
+    return deployment.await("the restore ends", node -> node.restore(options));
   }
 
   static void requireProblem(Api.Reply reply, String... anyCode) throws IOException {
@@ -144,7 +148,7 @@ final class Backups {
   private String restore(Api node, String topic, String time)
       throws IOException, InterruptedException {
     String copy = "restored-" + restoreCount++;
-    node.post("/restore?topics=" + topic + "&as=" + copy, Api.object().put("at", time)).expect(201);
+    node.restore("topics=" + topic + "&as=" + copy, Api.object().put("at", time)).expect(201);
     return copy;
   }
 }

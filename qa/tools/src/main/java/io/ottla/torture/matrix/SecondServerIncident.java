@@ -35,8 +35,8 @@ final class SecondServerIncident implements Incident {
     staging.launch();
     try (Api api = stagingApi()) {
       Await.until("the second server is ready", () -> api.get("/health/ready").expect(200));
-      Backups.requireProblem(api.post("/restore", Api.object()), "backup_running");
-      api.post("/restore", Api.object().put("take_over", true)).expect(201);
+      Backups.requireProblem(api.restore(Api.object()), "backup_running");
+      api.restore(Api.object().put("take_over", true)).expect(201);
       api.delete("/topic/" + Workload.HISTORY_TOPIC).expect(204);
       api.post(Backups.BACKUP_NOW, Api.object()).expect(200);
     }

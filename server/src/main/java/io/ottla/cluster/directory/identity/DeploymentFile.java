@@ -1,9 +1,11 @@
 package io.ottla.cluster.directory.identity;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -17,6 +19,8 @@ import java.util.UUID;
  * @param nextClusterNumber the number for the next cluster; numbers are never reused
  * @param logDirectories the distinct log directories of the clusters
  * @param topicClaims what topic names mean; unused in a multi-node deployment
+ * @param restores the latest restores; unused in a multi-node deployment
+ * @param restoredCluster the cluster that a restore has committed, until it is installed
  */
 record DeploymentFile(
     @JsonProperty("version") int version,
@@ -25,7 +29,9 @@ record DeploymentFile(
     @JsonProperty("revision") long revision,
     @JsonProperty("next_cluster_number") int nextClusterNumber,
     @JsonProperty("log_directories") List<String> logDirectories,
-    @JsonProperty("topic_claims") TopicClaims topicClaims) {
+    @JsonProperty("topic_claims") TopicClaims topicClaims,
+    @JsonProperty("restores") RestoreLog restores,
+    @JsonProperty("restored_cluster") Optional<ClusterFile> restoredCluster) {
 
   DeploymentFile {
     Objects.requireNonNull(deploymentId, "deploymentId");
@@ -41,12 +47,22 @@ record DeploymentFile(
         revision + 1,
         nextNumber,
         directories,
-        topicClaims);
+        topicClaims,
+        restores,
+        restoredCluster);
   }
 
   DeploymentFile withFeatureLevel(int level) {
     return new DeploymentFile(
-        version, level, deploymentId, revision + 1, nextClusterNumber, logDirectories, topicClaims);
+        version,
+        level,
+        deploymentId,
+        revision + 1,
+        nextClusterNumber,
+        logDirectories,
+        topicClaims,
+        restores,
+        restoredCluster);
   }
 
   DeploymentFile withTopicClaims(TopicClaims claims) {
@@ -57,7 +73,22 @@ record DeploymentFile(
         revision + 1,
         nextClusterNumber,
         logDirectories,
-        claims);
+        claims,
+        restores,
+        restoredCluster);
+  }
+
+  DeploymentFile withRestores(RestoreLog log, Optional<ClusterFile> cluster) {
+    return new DeploymentFile(
+        version,
+        featureLevel,
+        deploymentId,
+        revision + 1,
+        nextClusterNumber,
+        logDirectories,
+        topicClaims,
+        log,
+        cluster);
   }
 
   /** Returns the initial file of a new deployment, with a random id. */
@@ -69,6 +100,8 @@ record DeploymentFile(
         0,
         0,
         List.of(),
-        TopicClaims.NONE);
+        TopicClaims.NONE,
+        RestoreLog.EMPTY,
+        Optional.empty());
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.cluster.directory.identity;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
@@ -17,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes the redundant copies of {@code deployment.json}, which holds the cluster list,
- * the next cluster number, the feature level and the {@link TopicClaims}. Not thread-safe, except
- * for {@link #featureLevel} and {@link #topicClaims}.
+ * the next cluster number, the feature level, the {@link TopicClaims} and the {@link RestoreLog}.
+ * Any thread may read, but only one at a time may write.
  *
  * <pre>{@code
  * <each data-dir>/deployment.json    identical in all data directories
@@ -220,6 +222,22 @@ public final class DeploymentFiles {
     write(current.withTopicClaims(current.topicClaims().with(claim)));
   }
 
+  /** Returns the restores that are durably recorded. */
+  public RestoreLog restores() {
+    return current.restores();
+  }
+
+  /** Returns the cluster that a restore has committed, and that is not yet installed. */
+  public Optional<ClusterFile> restoredCluster() {
+    return current.restoredCluster();
+  }
+
+  /** Durably and atomically replaces {@link #restores} and {@link #restoredCluster}. */
+  public void setRestores(RestoreLog log, Optional<ClusterFile> restoredCluster)
+      throws IOException {
+    write(current.withRestores(log, restoredCluster));
+  }
+
   /** Returns the number of the next cluster. */
   public int nextClusterNumber() {
     return current.nextClusterNumber();
@@ -263,7 +281,7 @@ public final class DeploymentFiles {
       json.write(paths, next);
       current = next;
     } catch (IOException e) {
-      // Roll back the list, level and claims. Cluster numbers stay reserved, and the next write
+      // Roll back the content. Cluster numbers stay reserved, and the next write
       // gets a higher revision than any copy written here.
       current =
           new DeploymentFile(
@@ -273,7 +291,9 @@ public final class DeploymentFiles {
               next.revision(),
               next.nextClusterNumber(),
               previous.logDirectories(),
-              previous.topicClaims());
+              previous.topicClaims(),
+              previous.restores(),
+              previous.restoredCluster());
       throw e;
     }
   }

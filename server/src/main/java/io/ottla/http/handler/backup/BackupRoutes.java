@@ -5,7 +5,6 @@ import static io.ottla.security.authorization.Action.OPERATE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
@@ -26,6 +25,7 @@ import io.ottla.service.admin.backup.CreateBackup;
 import io.ottla.service.admin.backup.LeaseStatus;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.backup.RestoreStatus;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.storage.bucket.BucketUrl;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
+import tools.jackson.databind.util.RawValue;
 
 /** Backup and restore routes. Thread-safe. */
 public final class BackupRoutes {
@@ -46,6 +47,9 @@ public final class BackupRoutes {
           "at",
           "take_over",
           "drill",
+          "rewind",
+          "force",
+          "dry_run",
           "accept_loss",
           "topics",
           "into",
@@ -69,7 +73,8 @@ public final class BackupRoutes {
         Route.of("DELETE", "/backup/{name}/leases/{holder}", this::retire).requires(OPERATE),
         Route.of("GET", "/backup/{name}/progress", this::progress).requires(OPERATE),
         Route.of("POST", "/cluster/{name}/backup", this::backUp).requires(OPERATE),
-        Route.of("GET", "/restore", this::restoreStatus).requires(OPERATE),
+        Route.of("GET", "/restore", this::listRestores).requires(OPERATE),
+        Route.of("GET", "/restore/{id}", this::restoreStatus).requires(OPERATE),
         Route.of("POST", "/restore", this::restore).requires(OPERATE));
   }
 
@@ -238,26 +243,51 @@ public final class BackupRoutes {
             backup.cluster(), backup.restorePoint(), backup.time(), backup.lost()));
   }
 
-  record RestoreStatusJson(
-      String state, String phase, long doneBytes, long totalBytes, Optional<String> error) {}
+  record RestoresJson(List<RestoreJson> restores) {}
 
-  /** {@code GET /restore}: returns the progress or outcome of the latest restore. */
-  private Reply restoreStatus(Request request) throws InvalidJsonException {
-    request.fields(Set.of());
-    RestoreStatus status = services.restoreBackup().status();
-    return Reply.json(
-        200,
-        new RestoreStatusJson(
-            status.state().name().toLowerCase(Locale.ROOT),
-            status.phase(),
-            status.doneBytes(),
-            status.totalBytes(),
-            status.error()));
+  record RestoreJson(
+      UUID id,
+      String state,
+      boolean dryRun,
+      Instant startedAt,
+      Optional<BackupProgressJson> progress,
+      Optional<RawValue> result,
+      Optional<RawValue> error) {
+    static RestoreJson of(RestoreStatus status) {
+      RestoreRecord record = status.record();
+      String outcome = record.failure().isPresent() ? "failed" : "succeeded";
+      return new RestoreJson(
+          record.id(),
+          record.hasEnded() ? outcome : "running",
+          record.isDryRun(),
+          Instant.ofEpochMilli(record.startedAtMs()),
+          status
+              .progress()
+              .map(
+                  step ->
+                      new BackupProgressJson(step.phase(), step.doneBytes(), step.totalBytes())),
+          record.report().map(RawValue::new),
+          record
+              .failure()
+              .map(failure -> new RawValue(Problem.of(failure.toError()).toJson().toString())));
+    }
   }
 
-  /**
-   * {@code POST /restore}: restores a cluster or topics. It continues if the client disconnects.
-   */
+  /** {@code GET /restore}: lists the latest restores. */
+  private Reply listRestores(Request request) throws InvalidJsonException, ProblemException {
+    request.fields(Set.of());
+    List<RestoreStatus> restores = orProblem(services.restoreBackup().list());
+    return Reply.json(200, new RestoresJson(restores.stream().map(RestoreJson::of).toList()));
+  }
+
+  /** {@code GET /restore/{id}}: returns the progress or outcome of a restore. */
+  private Reply restoreStatus(Request request) throws InvalidJsonException, ProblemException {
+    request.fields(Set.of());
+    return Reply.json(
+        200, RestoreJson.of(orProblem(services.restoreBackup().status(request.pathParameter(0)))));
+  }
+
+  /** {@code POST /restore}: starts to restore a cluster or topics. */
   private Reply restore(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(RESTORE_FIELDS);
     var selector =
@@ -266,73 +296,52 @@ public final class BackupRoutes {
             fields.text("cluster"),
             parseTime(fields),
             fields.bool("accept_loss").orElse(false));
-    return fields.has("topics") || fields.has("into") || fields.has("as")
-        ? restoreTopics(selector, fields)
-        : restoreCluster(selector, fields);
+    boolean isDryRun = fields.bool("dry_run").orElse(false);
+    boolean isOfTopics = fields.has("topics") || fields.has("into") || fields.has("as");
+    RestoreBackup restores = services.restoreBackup();
+    RestoreStatus started =
+        orProblem(
+            isOfTopics
+                ? restores.restoreTopics(
+                    selector, parseTopicsRequest(fields), isDryRun, RestoreProgress.NONE)
+                : restores.restoreCluster(
+                    selector, parseClusterRequest(fields), isDryRun, RestoreProgress.NONE));
+    return Reply.json(202, RestoreJson.of(started))
+        .withHeader("Location", "/restore/" + started.record().id());
   }
 
-  private Reply restoreCluster(BackupSelector selector, Fields fields)
-      throws InvalidJsonException, ProblemException {
+  private static RestoreBackup.ClusterRequest parseClusterRequest(Fields fields)
+      throws InvalidJsonException {
     for (String name : List.of("commits", "queues")) {
       if (fields.has(name)) {
         throw fields.invalid(name, "applies only to a restore of topics");
       }
     }
-    boolean takesOver = fields.bool("take_over").orElse(false);
-    boolean isDrill = fields.bool("drill").orElse(false);
-    RestorePointSummary point =
-        orProblem(
-            services
-                .restoreBackup()
-                .restoreCluster(selector, takesOver, isDrill, RestoreProgress.NONE));
-    return Reply.json(
-        201,
-        new RestorePointJson(point.cluster(), point.restorePoint(), point.time(), point.lost()));
+    boolean isRewind = fields.bool("rewind").orElse(false);
+    boolean isForced = fields.bool("force").orElse(false);
+    if (isForced && !isRewind) {
+      throw fields.invalid("force", "applies only to a rewind");
+    }
+    return new RestoreBackup.ClusterRequest(
+        fields.bool("take_over").orElse(false),
+        fields.bool("drill").orElse(false),
+        isRewind,
+        isForced);
   }
 
-  record RestoredJson(
-      String cluster,
-      long restorePoint,
-      Instant time,
-      List<String> topics,
-      long groups,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> restoredQueues,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long scheduledEvents) {}
-
-  private Reply restoreTopics(BackupSelector selector, Fields fields)
-      throws InvalidJsonException, ProblemException {
-    for (String name : List.of("take_over", "drill")) {
+  private static RestoreBackup.RestoreRequest parseTopicsRequest(Fields fields)
+      throws InvalidJsonException {
+    for (String name : List.of("take_over", "drill", "rewind", "force")) {
       if (fields.bool(name).orElse(false)) {
         throw fields.invalid(name, "applies only to a restore of an entire cluster");
       }
     }
-    var request =
-        new RestoreBackup.RestoreRequest(
-            fields.text("into"),
-            parseTopics(fields),
-            fields.text("as"),
-            fields.bool("commits"),
-            parseReplaysQueues(fields));
-    RestoreBackup.RestoreResult restored =
-        orProblem(services.restoreBackup().restoreTopics(selector, request, RestoreProgress.NONE));
-    return Reply.json(
-        201,
-        new RestoredJson(
-            restored.cluster(),
-            restored.source().restorePoint(),
-            restored.source().time(),
-            restored.topics(),
-            restored.groups(),
-            restored.source().lost(),
-            restored.restoredQueues(),
-            request.replaysQueues() ? List.of() : restored.otherQueues(),
-            request.replaysQueues() ? restored.otherQueues() : List.of(),
-            restored.missingQueues(),
-            restored.scheduledEvents()));
+    return new RestoreBackup.RestoreRequest(
+        fields.text("into"),
+        parseTopics(fields),
+        fields.text("as"),
+        fields.bool("commits"),
+        parseReplaysQueues(fields));
   }
 
   private static boolean parseReplaysQueues(Fields fields) throws InvalidJsonException {

@@ -12,6 +12,7 @@ import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.Topic;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,6 +25,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Restores the committed offsets of consumer groups. Many commits run concurrently, because each
@@ -59,7 +62,7 @@ final class OffsetRestorer {
       RestorePlan.TopicCopy copy = topics.get(entry.getKey().topicId());
       int partition = entry.getKey().partition();
       CommittedOffset committed = entry.getValue();
-      if (copy != null && copy.source().hasPartition(partition) && committed.offset() >= 0) {
+      if (copy != null && isRestorable(copy.source(), entry)) {
         LogBounds.Bounds range = copy.ranges().get(partition);
         long offset =
             Math.min(backup.validatedOffset(entry.getKey(), committed), range.endOffset());
@@ -75,6 +78,27 @@ final class OffsetRestorer {
       }
     }
     submit(group.name(), commits);
+  }
+
+  private static boolean isRestorable(
+      Topic topic, Map.Entry<TopicPartition, CommittedOffset> commit) {
+    return topic.hasPartition(commit.getKey().partition()) && commit.getValue().offset() >= 0;
+  }
+
+  /** Returns the number of groups that have offsets to restore in these topics of a backup. */
+  static long countGroups(ReplayedCluster backup, List<Topic> topics) {
+    Map<UUID, Topic> byId =
+        topics.stream().collect(Collectors.toMap(Topic::id, Function.identity()));
+    Set<String> names = new HashSet<>();
+    for (Group group : backup.namedGroups()) {
+      for (Map.Entry<TopicPartition, CommittedOffset> entry : group.offsets().entrySet()) {
+        Topic topic = byId.get(entry.getKey().topicId());
+        if (topic != null && isRestorable(topic, entry)) {
+          names.add(group.name());
+        }
+      }
+    }
+    return names.size();
   }
 
   private void submit(String group, List<RestoredCommit> commits) throws RestoreRejectedException {

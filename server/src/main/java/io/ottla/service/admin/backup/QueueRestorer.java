@@ -47,18 +47,32 @@ final class QueueRestorer {
     view.queuesOf(copy.target().name()).forEach(queue -> match(queue).ifPresent(matches::add));
   }
 
-  /** A state cannot gain or lose order by key. The reconciler applies any other change. */
   private Optional<Match> match(Queue current) {
     long sourceId = current.source(copy.target().name()).orElseThrow().id();
+    return findSaved(backup.view(), copy.source(), current)
+        .map(saved -> new Match(saved, saved.source(copy.source().name()).orElseThrow(), sourceId));
+  }
+
+  /**
+   * Returns the queue in a backup whose progress in a topic this one would get. A state cannot gain
+   * or lose order by key. The reconciler applies any other change.
+   */
+  static Optional<Queue> findSaved(ClusterView backup, Topic topic, Queue current) {
     return backup
-        .view()
         .queue(current.name())
         .filter(saved -> saved.settings().orderedByKey() == current.settings().orderedByKey())
-        .flatMap(
-            saved ->
-                saved
-                    .source(copy.source().name())
-                    .map(source -> new Match(saved, source, sourceId)));
+        .filter(saved -> saved.source(topic.name()).isPresent());
+  }
+
+  /** Returns the sorted names of the queues of these topics in a backup that a cluster lacks. */
+  static List<String> findMissing(ClusterView backup, List<Topic> topics, ClusterView cluster) {
+    return topics.stream()
+        .flatMap(topic -> backup.queuesOf(topic.name()).stream())
+        .map(Queue::name)
+        .filter(name -> cluster.queue(name).isEmpty())
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   /**

@@ -12,21 +12,26 @@ import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.RestoreScope;
+import io.ottla.cluster.restore.RestoreStaging;
 import io.ottla.cluster.restore.RestoreTime;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterRestorer;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.LeaderEpochFence;
+import io.ottla.cluster.runtime.RestoreTracker;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
@@ -47,8 +52,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Restores a cluster, or some of its topics, from a backup. Runs on the controller, one restore at
- * a time. Thread-safe.
+ * Starts restores of clusters and topics, which {@link RestoreTracker} runs in the background, and
+ * reports their status. Runs on the controller. Thread-safe.
  */
 public final class RestoreBackup {
   private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(30);
@@ -57,11 +62,9 @@ public final class RestoreBackup {
   private final GroupCoordinators coordinators;
   private final InstantSource clock;
   private final LeaderEpochFence fence;
-  private final AtomicBoolean running = new AtomicBoolean();
-  private volatile RestoreStatus status = RestoreStatus.NONE;
 
-  /** The {@link #controllerTerm} in which the latest restore ended. Written before its outcome. */
-  private volatile long endTerm;
+  /** Held while a restore is started or a backup is deleted. Nothing waits for it. */
+  private final AtomicBoolean isBusy = new AtomicBoolean();
 
   public RestoreBackup(Deployment deployment, GroupCoordinators coordinators, InstantSource clock) {
     this.deployment = deployment;
@@ -99,6 +102,11 @@ public final class RestoreBackup {
     boolean restoresCommits() {
       return includeCommits.orElse(newName.isEmpty());
     }
+
+    /** Returns whether all topics are restored under their own names. */
+    boolean includesAllTopics() {
+      return topics.isEmpty() && newName.isEmpty();
+    }
   }
 
   /**
@@ -124,75 +132,152 @@ public final class RestoreBackup {
       RestorePointSummary source) {}
 
   /**
-   * Recreates a cluster with all of its state, and blocks until it is ready. It serves nothing
-   * before the restore is complete, and a failed restore can be repeated.
+   * A request to restore an entire cluster.
    *
    * @param takesOver whether to proceed even though another server still writes this backup
    * @param isDrill whether the cluster never writes to the bucket, and starts with paused webhooks
+   * @param isRewind whether it replaces the running cluster that the selector names
+   * @param isForced whether a rewind proceeds although that cluster has unfinished jobs
    */
-  public ServiceResult<RestorePointSummary> restoreCluster(
-      BackupSelector selector, boolean takesOver, boolean isDrill, RestoreProgress listener) {
-    var audit =
-        beginAudit(OperationType.CLUSTER_RESTORE, selector)
-            .with("take_over", takesOver)
-            .with("drill", isDrill);
-    if (takesOver && (isDrill || selector.from().isPresent())) {
-      return audit.end(
-          ServiceResult.rejected(
-              ServiceError.invalid(
-                  "take_over",
-                  "take_over cannot be combined with drill or from, which leave the backup"
-                      + " unchanged")));
+  public record ClusterRequest(
+      boolean takesOver, boolean isDrill, boolean isRewind, boolean isForced) {}
+
+  /**
+   * Starts to recreate or rewind a cluster, with all of its state. The new cluster serves nothing,
+   * and the old one is not deleted, before the restore is complete. A failed restore can be
+   * repeated.
+   *
+   * @param isDryRun whether to check and report everything, but to change nothing
+   * @param listener called on the thread of the restore
+   */
+  public ServiceResult<RestoreStatus> restoreCluster(
+      BackupSelector selector, ClusterRequest request, boolean isDryRun, RestoreProgress listener) {
+    if (request.takesOver() && (request.isDrill() || selector.from().isPresent())) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "take_over",
+              "take_over cannot be combined with drill or from, which leave the backup unchanged"));
     }
-    var options =
-        new ClusterRestorer.RestoreOptions(
-            selector.from(), takesOver, isDrill, selector.acceptsLoss());
-    return audit.end(
-        track(
-            listener,
-            progress ->
-                run(
-                    selector,
-                    point -> {
-                      RestorePointSummary summary = point.summary();
-                      audit
-                          .as(OperationType.CLUSTER_RESTORE, summary.cluster())
-                          .in(summary.cluster())
-                          .with("restore_point", summary.restorePoint());
-                      return deployment.restorer().restore(point, options, progress);
-                    })));
+    if (!request.isRewind()) {
+      return start(
+          selector,
+          isDryRun,
+          Optional.empty(),
+          listener,
+          run -> restoreCluster(selector, request, run));
+    }
+    return findClusterToRewind(selector, request)
+        .then(
+            old -> {
+              String directory = ClusterArchive.directoryOf(old.name(), old.identity().backupId());
+              var own =
+                  new BackupSelector(
+                      selector.from(),
+                      Optional.of(directory),
+                      selector.at(),
+                      selector.acceptsLoss());
+              return start(
+                  own,
+                  isDryRun,
+                  Optional.of(old.id()),
+                  listener,
+                  run -> restoreCluster(own, request, run));
+            });
   }
 
-  private static AuditedOperation beginAudit(OperationType type, BackupSelector selector) {
+  private ServiceResult<Cluster> findClusterToRewind(
+      BackupSelector selector, ClusterRequest request) {
+    if (selector.cluster().isEmpty()) {
+      return ServiceResult.rejected(
+          ServiceError.invalid("cluster", "a rewind must name the cluster that it replaces"));
+    }
+    if (selector.at().isEmpty()) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "at", "a rewind must have the time to return to: set it with \"at\""));
+    }
+    return deployment
+        .resolveCluster(selector.cluster())
+        .then(
+            cluster ->
+                request.isDrill() || cluster.identity().isDrill()
+                    ? ServiceResult.rejected(
+                        ServiceError.invalid(
+                            "rewind", "a drill has no backup of its own, and cannot be rewound"))
+                    : QueueLosses.ofRewind(cluster).check(request.isForced()).map(_ -> cluster));
+  }
+
+  private ServiceResult<String> restoreCluster(
+      BackupSelector selector, ClusterRequest request, RestoreTracker.Run run) {
+    var audit =
+        beginAudit(OperationType.CLUSTER_RESTORE, selector, run)
+            .with("take_over", request.takesOver())
+            .with("drill", request.isDrill())
+            .with("rewind", Optional.of(true).filter(_ -> request.isRewind()))
+            .with("force", Optional.of(true).filter(_ -> request.isForced()));
+    var options =
+        new ClusterRestorer.RestoreOptions(
+            selector.from(), request.takesOver(), request.isDrill(), selector.acceptsLoss());
+    return audit.end(
+        run(
+            selector,
+            point -> {
+              RestorePointSummary summary = point.summary();
+              audit
+                  .as(OperationType.CLUSTER_RESTORE, summary.cluster())
+                  .in(summary.cluster())
+                  .with("restore_point", summary.restorePoint());
+              return deployment.restorer().restore(point, options, run, RestoreReport::ofCluster);
+            }));
+  }
+
+  private static AuditedOperation beginAudit(
+      OperationType type, BackupSelector selector, RestoreTracker.Run run) {
     return AuditedOperation.begin(type, selector.cluster().orElse(""))
+        .with("id", run.record().id())
+        .with("dry_run", Optional.of(true).filter(_ -> run.record().isDryRun()))
         .with("from", selector.from())
         .with("at", selector.at())
         .with("accept_loss", Optional.of(true).filter(_ -> selector.acceptsLoss()));
   }
 
   /**
-   * Copies topics into a cluster, and blocks until they have become visible, all at once. A cluster
-   * that was created for a failed restore is kept, without topics. Unless the selector has a time,
-   * named topics come from the last restore point that had them.
+   * Starts to copy topics into a cluster, where they become visible all at once. A cluster that was
+   * created for a failed restore is kept, without topics. Unless the selector has a time, named
+   * topics come from the last restore point that had them.
+   *
+   * @param isDryRun whether to check and report everything, but to change nothing
+   * @param listener called on the thread of the restore
    */
-  public ServiceResult<RestoreResult> restoreTopics(
-      BackupSelector selector, RestoreRequest request, RestoreProgress listener) {
+  public ServiceResult<RestoreStatus> restoreTopics(
+      BackupSelector selector, RestoreRequest request, boolean isDryRun, RestoreProgress listener) {
+    return start(
+        selector,
+        isDryRun,
+        Optional.empty(),
+        listener,
+        run -> restoreTopics(selector, request, run));
+  }
+
+  private ServiceResult<String> restoreTopics(
+      BackupSelector selector, RestoreRequest request, RestoreTracker.Run run) {
     var audit =
-        beginAudit(OperationType.TOPIC_RESTORE, selector)
+        beginAudit(OperationType.TOPIC_RESTORE, selector, run)
             .in(request.cluster())
             .with("topics", request.topics())
             .with("as", request.newName())
             .with("commits", request.includeCommits())
             .with("queues", request.replaysQueues() ? "replay" : "continue");
-    return audit.end(
-        track(listener, progress -> restoreTopics(selector, request, audit, progress)));
+    return audit
+        .end(restoreTopics(selector, request, audit, run))
+        .map(result -> RestoreReport.ofTopics(request, result));
   }
 
   private ServiceResult<RestoreResult> restoreTopics(
       BackupSelector selector,
       RestoreRequest request,
       AuditedOperation audit,
-      RestoreProgress progress) {
+      RestoreTracker.Run progress) {
     SelectedBackup.Operation<RestoreResult> restore =
         point -> {
           audit
@@ -290,11 +375,14 @@ public final class RestoreBackup {
       SelectedBackup point,
       BackupSelector selector,
       RestoreRequest request,
-      RestoreProgress progress)
+      RestoreTracker.Run progress)
       throws IOException {
     checkTopicNames(point, request);
     Optional<ErrorCode> failure = Optional.empty();
     try (ReplayedCluster backup = replay(point, selector, request, progress)) {
+      if (progress.record().isDryRun()) {
+        return previewTopics(backup, request);
+      }
       Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
       // A cluster without topics may stem from a restore that failed before this step.
       if (cluster.view().topics().stream().allMatch(Topic::internal)) {
@@ -302,9 +390,7 @@ public final class RestoreBackup {
         var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
         var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
       }
-      List<Topic> topics = RestorePlan.select(backup.view(), request);
-      long sizeBytes = topics.stream().mapToLong(backup::sizeBytes).sum();
-      deployment.restorer().requireSpace(cluster, sizeBytes);
+      requireSpace(cluster, backup, request);
       return new RestoreJob(cluster, backup, request, progress)
           .run(coordinators, fence, deployment.topicClaimer());
     } catch (IOException e) {
@@ -313,6 +399,22 @@ public final class RestoreBackup {
     } finally {
       deployment.restorer().endReplay(failure);
     }
+  }
+
+  private RestoreResult previewTopics(ReplayedCluster backup, RestoreRequest request)
+      throws IOException {
+    String name = request.cluster().orElse(backup.summary().cluster());
+    Optional<Cluster> target = findCluster(name);
+    if (target.isPresent()) {
+      requireSpace(target.get(), backup, request);
+    }
+    return RestorePreview.of(target, backup, request);
+  }
+
+  private void requireSpace(Cluster cluster, ReplayedCluster backup, RestoreRequest request)
+      throws IOException {
+    List<Topic> topics = RestorePlan.select(backup.view(), request);
+    deployment.restorer().requireSpace(cluster, topics.stream().mapToLong(backup::sizeBytes).sum());
   }
 
   /** Replays a backup without the segments of the topics that are not requested. */
@@ -365,69 +467,82 @@ public final class RestoreBackup {
     }
   }
 
-  /** Runs a restore, and records its progress and outcome for {@link #status}. */
-  private <T> ServiceResult<T> track(
-      RestoreProgress listener, Function<RestoreProgress, ServiceResult<T>> restore) {
-    RestoreProgress progress =
-        (phase, done, total) -> {
-          status = RestoreStatus.running(phase, done, total);
-          listener.report(phase, done, total);
-        };
-    return runExclusively(
-        () -> {
-          status = RestoreStatus.running("reading the backup", 0, 0);
-          Optional<String> failure =
-              Optional.of("an internal error occurred; see the server's log");
-          try {
-            ServiceResult<T> result = restore.apply(progress);
-            failure =
-                result instanceof ServiceResult.Rejected<T>(ServiceError error)
-                    ? Optional.of(error.detail())
-                    : Optional.empty();
-            return result;
-          } finally {
-            endTerm = controllerTerm();
-            RestoreStatus last = status;
-            status = last.finished(failure);
-          }
-        });
-  }
-
-  /**
-   * Returns the progress or outcome of the latest restore. An outcome is forgotten at the next
-   * controller election, because another node may have run a later restore.
-   */
-  public RestoreStatus status() {
-    RestoreStatus latest = status;
-    return latest.state() == RestoreStatus.State.RUNNING || endTerm == controllerTerm()
-        ? latest
-        : RestoreStatus.NONE;
-  }
-
-  /** Returns 0 on a single server, and on a node that is not the controller. */
-  private long controllerTerm() {
-    return deployment.nodes().map(nodes -> nodes.quorum().controllerTerm()).orElse(0L);
-  }
-
-  /** Also serves deletions, so that a backup is not deleted while this deployment restores it. */
-  <T> ServiceResult<T> runExclusively(Supplier<ServiceResult<T>> operation) {
-    if (!running.compareAndSet(false, true)) {
-      return ServiceResult.rejected(
-          ErrorCode.BACKUP_RUNNING,
-          "a backup is being restored or deleted; only one such operation can run at a time");
-    }
-    try {
-      return operation.get();
-    } finally {
-      running.set(false);
-    }
-  }
-
-  private <T> ServiceResult<T> run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
+  /** Rejects what is wrong whatever the backup contains. Any other error is in the status. */
+  private ServiceResult<RestoreStatus> start(
+      BackupSelector selector,
+      boolean isDryRun,
+      Optional<UUID> replaces,
+      RestoreProgress listener,
+      Function<RestoreTracker.Run, ServiceResult<String>> restore) {
     Optional<ServiceError> invalid = RestoreTime.check(selector.at(), clock.instant());
     if (invalid.isPresent()) {
       return ServiceResult.rejected(invalid.get());
     }
+    if (selector.from().isEmpty() && deployment.settings().bucket().isEmpty()) {
+      return ServiceResult.rejected(RestoreStaging.NO_BUCKET);
+    }
+    RestoreTracker tracker = deployment.restoreTracker();
+    return runExclusively(
+            () ->
+                tracker.begin(isDryRun, replaces, listener, AuditedRequest.afterResponse(restore)))
+        .map(this::statusOf);
+  }
+
+  /** Returns the latest restores, newest first. May block for other nodes. */
+  public ServiceResult<List<RestoreStatus>> list() {
+    return deployment
+        .restoreTracker()
+        .log()
+        .map(log -> log.records().stream().map(this::statusOf).toList());
+  }
+
+  /** Returns one of the latest restores, or {@code BACKUP_NOT_FOUND}. May block for other nodes. */
+  public ServiceResult<RestoreStatus> status(String id) {
+    return deployment
+        .restoreTracker()
+        .log()
+        .then(
+            log ->
+                log.records().stream()
+                    .filter(record -> record.id().toString().equals(id))
+                    .findAny()
+                    .map(record -> ServiceResult.ok(statusOf(record)))
+                    .orElseGet(
+                        () ->
+                            ServiceResult.rejected(
+                                ErrorCode.BACKUP_NOT_FOUND,
+                                "none of the latest restores has the id "
+                                    + ServiceError.abbreviate(id))));
+  }
+
+  private RestoreStatus statusOf(RestoreRecord record) {
+    return new RestoreStatus(
+        record,
+        record.hasEnded()
+            ? Optional.empty()
+            : Optional.of(deployment.restoreTracker().progressOf(record)));
+  }
+
+  /** Also serves deletions, so that a backup is not deleted while this deployment restores it. */
+  <T> ServiceResult<T> runExclusively(Supplier<ServiceResult<T>> operation) {
+    ServiceResult<T> busy =
+        ServiceResult.rejected(
+            ErrorCode.BACKUP_RUNNING,
+            "a backup is being restored or deleted; only one such operation can run at a time");
+    if (!isBusy.compareAndSet(false, true)) {
+      return busy;
+    }
+    try {
+      return deployment
+          .restoreTracker()
+          .log()
+          .then(log -> log.unfinished().isPresent() ? busy : operation.get());
+    } finally {
+      isBusy.set(false);
+    }
+  }
+
+  private <T> ServiceResult<T> run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
     try (ObjectStore external = selector.from().map(BucketUrl::open).orElse(null)) {
       ObjectStore store = external == null ? deployment.restorer().bucket() : external;
       return SelectedBackup.use(
@@ -456,22 +571,26 @@ public final class RestoreBackup {
     };
   }
 
+  /** Returns a cluster with a current view, or empty if it does not exist. */
+  private Optional<Cluster> findCluster(String name) throws RestoreRejectedException {
+    ServiceResult<Cluster> found = deployment.resolveCluster(Optional.of(name));
+    if (isRejected(found, ErrorCode.CLUSTER_NOT_FOUND)) {
+      return Optional.empty();
+    }
+    Cluster cluster = valueOrThrow(found);
+    if (!cluster.awaitCurrentView()) {
+      throw new RestoreRejectedException(cluster.staleViewError());
+    }
+    return Optional.of(cluster);
+  }
+
   /** Returns the target cluster, creating it if it does not exist. */
   private Cluster findOrCreateCluster(RestoreRequest request, ClusterIdentity source)
       throws RestoreRejectedException {
     String name = request.cluster().orElse(source.name());
-    switch (deployment.resolveCluster(Optional.of(name))) {
-      case ServiceResult.Ok<Cluster>(Cluster cluster) -> {
-        if (!cluster.awaitCurrentView()) {
-          throw new RestoreRejectedException(cluster.staleViewError());
-        }
-        return cluster;
-      }
-      case ServiceResult.Rejected<Cluster>(ServiceError error) -> {
-        if (error.code() != ErrorCode.CLUSTER_NOT_FOUND) {
-          throw new RestoreRejectedException(error);
-        }
-      }
+    Optional<Cluster> existing = findCluster(name);
+    if (existing.isPresent()) {
+      return existing.get();
     }
     var settings =
         new Clusters.NewCluster(

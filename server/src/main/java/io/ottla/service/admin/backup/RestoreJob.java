@@ -106,10 +106,10 @@ final class RestoreJob {
   RestoreBackup.RestoreResult run(
       GroupCoordinators coordinators, LeaderEpochFence fence, TopicClaimer claimer)
       throws IOException {
-    RestorePlan plan = RestorePlan.of(cluster, backup, request, claimer);
+    RestorePlan plan = RestorePlan.of(cluster, backup, request).claim(cluster, claimer);
     totalBytes = plan.topics().stream().mapToLong(copy -> backup.sizeBytes(copy.source())).sum();
-    boolean includesAllTopics = request.topics().isEmpty() && request.newName().isEmpty();
-    var schemas = new SchemaRestorer(cluster, backup.view().schemas(), plan, includesAllTopics);
+    var schemas =
+        new SchemaRestorer(cluster, backup.view().schemas(), plan, request.includesAllTopics());
     schemas.check();
     Map<Long, Long> lostJobs = backup.giveUpLostJobs(cluster.clock().wallMs());
     cluster.setRestoreRunning(true);
@@ -307,15 +307,8 @@ final class RestoreJob {
 
   private RestoreBackup.RestoreResult reportCompletion(RestorePlan plan, long groups) {
     List<String> topicNames = plan.restoredTopics().stream().map(Topic::name).toList();
-    ClusterView view = cluster.view();
-    List<String> missingQueues =
-        plan.topics().stream()
-            .flatMap(copy -> backup.view().queuesOf(copy.source().name()).stream())
-            .map(Queue::name)
-            .filter(name -> view.queue(name).isEmpty())
-            .distinct()
-            .sorted()
-            .toList();
+    List<Topic> sources = plan.topics().stream().map(RestorePlan.TopicCopy::source).toList();
+    List<String> missingQueues = QueueRestorer.findMissing(backup.view(), sources, cluster.view());
     LOG.info(
         "restore completed: cluster={} topics={} groups={} restoredQueues={} otherQueues={}"
             + " replay={}",

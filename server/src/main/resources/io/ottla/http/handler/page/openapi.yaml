@@ -649,25 +649,20 @@ paths:
 
   /restore:
     get:
-      operationId: getRestoreStatus
+      operationId: listRestores
       tags: [Operating]
       x-stability: experimental
-      summary: Show the progress of a restore
-      description: Describes the latest restore. It is forgotten after a restart or a change of the controller.
+      summary: List the latest restores
       responses:
         '200':
-          description: The progress or outcome
+          description: The latest restores, newest first
           content:
             application/json:
               schema:
                 type: object
-                required: [state, phase, done_bytes, total_bytes, error]
+                required: [restores]
                 properties:
-                  state: {type: string, x-extensible-enum: [none, running, succeeded, failed]}
-                  phase: {type: string, description: The current or last step}
-                  done_bytes: {type: integer, format: int64}
-                  total_bytes: {type: integer, format: int64, description: 'The size of the step, which may grow, or 0 if it has none'}
-                  error: {type: [string, 'null']}
+                  restores: {type: array, maxItems: 10, items: {$ref: '#/components/schemas/Restore'}}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
@@ -679,10 +674,10 @@ paths:
       x-group-parameters: true
       tags: [Operating]
       x-stability: experimental
-      summary: Restore a cluster or topics
+      summary: Start to restore a cluster or topics
       description: |
-        Restores an entire cluster, or only topics if `topics`, `into` or `as` is set. Never replaces an existing cluster or topic.
-        Responds when the restore has ended. If the client disconnects, the restore continues, and `GET /restore` shows its outcome.
+        Restores an entire cluster, or only topics if `topics`, `into` or `as` is set. Never replaces an existing topic, and replaces a
+        cluster only with `rewind`. Responds at once. `GET /restore/{id}` shows the progress, and then the result or the error.
       parameters:
         - name: cluster
           in: query
@@ -703,6 +698,20 @@ paths:
         - name: drill
           in: query
           description: 'Whether the restored cluster never writes to the bucket, and starts with paused webhooks'
+          schema: {type: boolean, default: false}
+        - name: rewind
+          in: query
+          description: |
+            Whether to replace the running `cluster` with its own state as of `at`, which are both required. It is deleted only once its
+            replacement is complete. Everything that it has acknowledged since the restore point is discarded.
+          schema: {type: boolean, default: false}
+        - name: force
+          in: query
+          description: 'Whether to rewind a cluster although it has unfinished jobs or dead letters'
+          schema: {type: boolean, default: false}
+        - name: dry_run
+          in: query
+          description: 'Whether only to download and replay the restore point in temporary files, and to report what the restore would do'
           schema: {type: boolean, default: false}
         - name: accept_loss
           in: query
@@ -731,67 +740,69 @@ paths:
             restore point, including unfinished jobs, retries and dead letters. With `replay`, they deliver all events again.
           schema: {type: string, enum: [continue, replay], default: continue}
       responses:
-        '201':
-          description: The cluster or the topics can be read and written
+        '202':
+          description: The restore has started
+          headers: {Location: {description: The path of its status, schema: {type: string}}}
           content:
             application/json:
-              schema:
-                type: object
-                required: [cluster, restore_point, time]
-                properties:
-                  cluster: {type: string}
-                  restore_point: {type: integer, format: int64, description: The number of the restore point}
-                  time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
-                  topics: {type: array, items: {type: string}}
-                  lost: {$ref: '#/components/schemas/LostEvents'}
-                  groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
-                  restored_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the queues and webhooks whose progress was restored'}
-                  continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: those for which the restore point has no progress. They deliver only the restored events that are not due yet.'}
-                  replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
-                  missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. A restore of topics does not recreate them.'}
-                  scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, unless the progress of all queues was restored. In the other queues they have their original due times, even if they were cancelled or rescheduled.'}
+              schema: {$ref: '#/components/schemas/Restore'}
         '400': {$ref: '#/components/responses/InvalidRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '403': {$ref: '#/components/responses/Forbidden'}
         '404':
           description: |
-            - `backup_not_found`: the bucket has no such cluster or restore point.
-            - `topic_not_found`: the restore point has no such topic or, without `at`, none has.
+            - `cluster_not_found`: the cluster to rewind does not exist.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_not_found, topic_not_found]
+              x-codes: [cluster_not_found]
         '409':
           description: |
             - `no_bucket`: the server has no `bucket` setting.
-            - `cluster_exists`: the deployment already has this cluster, or a backup in the bucket reserves the name of the cluster to be created.
-            - `backup_fenced`: another server wrote the restore point into the backup of the cluster that is to receive the topics.
-            - `topic_exists`: the cluster already has one of the topics.
-            - `restore_failed`: `detail` gives the cause.
+            - `data_loss_not_allowed`: the cluster to rewind has unfinished jobs or dead letters, and `force` is not set.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_fenced, cluster_exists, log_directory_in_use, no_bucket, port_in_use, restore_failed, topic_exists]
-        '422':
-          description: |
-            - `damaged_backup`: an object is missing or corrupt; `detail` names it.
-            - `topic_compacted`: a topic is compacted, and queues consume a topic of its name.
-            - `compression_unavailable`: the server cannot load the library for a codec that the backup uses.
-          content:
-            application/problem+json:
-              schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [compression_unavailable, damaged_backup, not_enough_nodes, topic_compacted]
+              x-codes: [data_loss_not_allowed, no_bucket]
         '429':
           description: |
-            - `backup_running`: a backup is being restored or deleted, or another server may still write this one.
+            - `backup_running`: a backup is being restored or deleted.
           headers: {Retry-After: {$ref: '#/components/headers/Retry-After'}}
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [backup_running, too_many_clusters, too_many_groups, too_many_partitions, too_many_queues, too_many_segments]
+              x-codes: [backup_running]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
-        '507': {$ref: '#/components/responses/DiskFull'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /restore/{id}:
+    parameters:
+      - {name: id, in: path, required: true, description: The id of the restore, schema: {type: string}}
+    get:
+      operationId: getRestore
+      tags: [Operating]
+      x-stability: experimental
+      summary: Show the progress or outcome of a restore
+      description: The deployment keeps the status of its ten latest restores, also across restarts and elections.
+      responses:
+        '200':
+          description: The status
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Restore'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: |
+            - `backup_not_found`: none of the latest restores has this id.
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [backup_not_found]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
   /cluster/{name}/brokers/{id}/stop:
@@ -5707,6 +5718,65 @@ components:
         received_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         sent_bytes_per_second: {type: [integer, 'null'], format: int64, minimum: 1024}
         concurrent_requests: {type: [integer, 'null'], format: int64, minimum: 1}
+    Restore:
+      type: object
+      required: [id, state, dry_run, started_at, progress, result, error]
+      properties:
+        id: {type: string, format: uuid}
+        state: {type: string, x-extensible-enum: [running, succeeded, failed], description: 'Once it has succeeded, the cluster or the topics can be read and written'}
+        dry_run: {type: boolean}
+        started_at: {type: string, format: date-time}
+        progress:
+          type: [object, 'null']
+          description: Null once it has ended
+          required: [phase, done_bytes, total_bytes]
+          properties:
+            phase: {type: string, description: The current step}
+            done_bytes: {type: integer, format: int64}
+            total_bytes: {type: integer, format: int64, description: 'The size of the step, which may grow, or 0 if it has none'}
+        result:
+          type: [object, 'null']
+          description: What it has restored, or would restore. A restore that has failed has a result if its cluster was created, but did not become ready.
+          required: [cluster, restore_point, time]
+          properties:
+            cluster: {type: string}
+            restore_point: {type: integer, format: int64, description: The number of the restore point}
+            time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
+            lost_events: {type: [integer, 'null'], format: int64, description: 'Null if the number of lost events is unknown, as it is for an entire cluster. Anything that was acknowledged after `time` may then be lost.'}
+            topics: {type: array, items: {type: string}}
+            lost: {$ref: '#/components/schemas/LostEvents'}
+            groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
+            restored_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the queues and webhooks whose progress was restored'}
+            continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: those for which the restore point has no progress. They deliver only the restored events that are not due yet.'}
+            replayed_queues: {type: array, items: {type: string}, description: 'With `queues=replay`: the existing queues of the restored topics'}
+            missing_queues: {type: array, items: {type: string}, description: 'Queues that existed at the time of the backup, but do not exist in the cluster. A restore of topics does not recreate them.'}
+            scheduled_events: {type: integer, format: int64, description: 'The number of restored events that are not due yet, unless the progress of all queues was restored. In the other queues they have their original due times, even if they were cancelled or rescheduled. A dry run does not count them.'}
+        error:
+          type: [object, 'null']
+          description: |
+            Why it has failed, with the fields of any other error. Common codes:
+
+            - `backup_not_found`: the bucket has no such cluster or restore point.
+            - `topic_not_found`: the restore point has no such topic or, without `at`, none has.
+            - `cluster_exists`: the deployment already has this cluster, or a backup in the bucket reserves the name of the cluster to be created.
+            - `topic_exists`: the cluster already has one of the topics.
+            - `backup_running`: another server may still write this backup.
+            - `backup_fenced`: another server has written the restore point, or has taken over the backup of the cluster to rewind.
+            - `damaged_backup`: an object is missing or corrupt; `detail` names it.
+            - `topic_compacted`: a topic is compacted, and queues consume a topic of its name.
+            - `compression_unavailable`: the server cannot load the library for a codec that the backup uses.
+            - `disk_full`: the restored data does not fit on a disk.
+            - `restore_failed`: `detail` gives the cause, such as a restart of the server.
+          x-codes: [backup_fenced, backup_not_found, backup_running, bucket_unavailable, cluster_exists, compression_unavailable, damaged_backup, disk_full, restore_failed, topic_compacted, topic_exists, topic_not_found]
+          required: [status, code, detail, retriable]
+          properties:
+            type: {type: string}
+            title: {type: string}
+            status: {type: integer}
+            code: {type: string}
+            detail: {type: string}
+            retriable: {type: boolean}
+            field: {type: string}
     LostEvents:
       description: With `accept_loss`, the offsets whose events were given up. Absent if there are none.
       type: array

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -27,7 +29,9 @@ class ChecksummedJsonTest {
           5,
           3,
           List.of("c1", "sub/c2-ä"),
-          TopicClaims.NONE);
+          TopicClaims.NONE,
+          RestoreLog.EMPTY,
+          Optional.empty());
   private Path path;
 
   @BeforeEach

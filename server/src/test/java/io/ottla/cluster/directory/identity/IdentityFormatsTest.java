@@ -10,6 +10,7 @@ import io.ottla.replication.recovery.RecoverySwap;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -30,7 +31,15 @@ class IdentityFormatsTest {
     add(
         "deployment.json",
         new DeploymentFile(
-            version, FeatureLevel.V1_0, id(1), 5, 2, List.of("c1"), TopicClaims.NONE));
+            version,
+            FeatureLevel.V1_0,
+            id(1),
+            5,
+            2,
+            List.of("c1"),
+            TopicClaims.NONE,
+            RestoreLog.EMPTY,
+            Optional.empty()));
     add("cluster.json", cluster());
     add("broker.json", BrokerFile.of(cluster(), 1));
     NodeIncarnations incarnations =

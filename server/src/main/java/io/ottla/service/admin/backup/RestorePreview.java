@@ -1,0 +1,55 @@
+package io.ottla.service.admin.backup;
+
+import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.restore.RestoreRejectedException;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Topic;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The dry run of a restore of topics. It changes nothing. Stateless. */
+final class RestorePreview {
+  private RestorePreview() {}
+
+  /**
+   * Returns the result that a {@link RestoreJob} would have, except that it does not count
+   * scheduled events.
+   *
+   * @param target empty if the restore would create the cluster
+   * @throws RestoreRejectedException if the job would be rejected before it copies anything
+   */
+  static RestoreBackup.RestoreResult of(
+      Optional<Cluster> target, ReplayedCluster backup, RestoreBackup.RestoreRequest request)
+      throws RestoreRejectedException {
+    if (target.isPresent()) {
+      RestorePlan plan = RestorePlan.of(target.get(), backup, request);
+      new SchemaRestorer(target.get(), backup.view().schemas(), plan, request.includesAllTopics())
+          .check();
+    }
+    ClusterView view = target.map(Cluster::view).orElse(ClusterView.empty());
+    List<Topic> topics = RestorePlan.select(backup.view(), request);
+    Set<String> restoredQueues = new TreeSet<>();
+    Set<String> otherQueues = new TreeSet<>();
+    for (Topic topic : topics) {
+      for (Queue queue : view.queuesOf(request.newName().orElse(topic.name()))) {
+        boolean isRestored =
+            !request.replaysQueues()
+                && QueueRestorer.findSaved(backup.view(), topic, queue).isPresent();
+        (isRestored ? restoredQueues : otherQueues).add(queue.name());
+      }
+    }
+    return new RestoreBackup.RestoreResult(
+        request.cluster().orElse(backup.summary().cluster()),
+        topics.stream().map(topic -> request.newName().orElse(topic.name())).toList(),
+        request.restoresCommits() ? OffsetRestorer.countGroups(backup, topics) : 0,
+        List.copyOf(restoredQueues),
+        List.copyOf(otherQueues),
+        QueueRestorer.findMissing(backup.view(), topics, view),
+        0,
+        backup.summary());
+  }
+}

@@ -1,0 +1,69 @@
+package io.ottla.service.admin.backup;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.ottla.cluster.archive.EventRange;
+import io.ottla.cluster.restore.RestorePointSummary;
+import io.ottla.platform.json.JsonMappers;
+import java.time.Instant;
+import java.util.List;
+import java.util.OptionalLong;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
+
+/** Writes the {@code result} of a restore, which is stored as the API returns it. Stateless. */
+final class RestoreReport {
+  private static final JsonMapper MAPPER =
+      JsonMappers.forRecords().propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE).build();
+
+  private RestoreReport() {}
+
+  private record ClusterJson(
+      String cluster,
+      long restorePoint,
+      Instant time,
+      OptionalLong lostEvents,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost) {}
+
+  private record TopicsJson(
+      String cluster,
+      long restorePoint,
+      Instant time,
+      List<String> topics,
+      long groups,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> restoredQueues,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long scheduledEvents) {}
+
+  /**
+   * The number of lost events is unknown. A cluster acknowledges events until the moment that it is
+   * lost, deleted or replaced, and the last of them are in no restore point.
+   */
+  static String ofCluster(RestorePointSummary point) {
+    return MAPPER.writeValueAsString(
+        new ClusterJson(
+            point.cluster(),
+            point.restorePoint(),
+            point.time(),
+            OptionalLong.empty(),
+            point.lost()));
+  }
+
+  static String ofTopics(RestoreBackup.RestoreRequest request, RestoreBackup.RestoreResult result) {
+    return MAPPER.writeValueAsString(
+        new TopicsJson(
+            result.cluster(),
+            result.source().restorePoint(),
+            result.source().time(),
+            result.topics(),
+            result.groups(),
+            result.source().lost(),
+            result.restoredQueues(),
+            request.replaysQueues() ? List.of() : result.otherQueues(),
+            request.replaysQueues() ? result.otherQueues() : List.of(),
+            result.missingQueues(),
+            result.scheduledEvents()));
+  }
+}

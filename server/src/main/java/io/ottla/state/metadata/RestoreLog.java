@@ -1,0 +1,69 @@
+package io.ottla.state.metadata;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * The latest restores of a deployment. Immutable.
+ *
+ * <pre>
+ * (absent)  -> running    if all others have ended
+ * running   -> committed  together with the creation of its cluster
+ * running   -> succeeded, failed
+ * committed -> succeeded, failed
+ * </pre>
+ *
+ * <p>Invariants: at most one restore has not ended. A record never loses its report, and never
+ * changes once it has ended. If one node commits a restore while another declares it interrupted,
+ * exactly one of them therefore succeeds.
+ *
+ * @param records newest first, at most {@link #MAX_RECORDS}
+ */
+public record RestoreLog(@JsonProperty("records") List<RestoreRecord> records) {
+  public static final int MAX_RECORDS = 10;
+  public static final RestoreLog EMPTY = new RestoreLog(List.of());
+
+  public RestoreLog {
+    records = List.copyOf(records);
+  }
+
+  public Optional<RestoreRecord> find(UUID id) {
+    return records.stream().filter(record -> record.id().equals(id)).findAny();
+  }
+
+  /** Returns the restore with this id, if it rewinds that cluster or has tried to. */
+  public Optional<RestoreRecord> findRewind(UUID id, UUID clusterId) {
+    return find(id).filter(record -> record.replaces().equals(Optional.of(clusterId)));
+  }
+
+  /** Returns the restore that has not ended. */
+  public Optional<RestoreRecord> unfinished() {
+    return records.stream().filter(record -> !record.hasEnded()).findAny();
+  }
+
+  /** Returns why a record cannot be stored. Storing the same one again is allowed. */
+  public Optional<String> validate(RestoreRecord next) {
+    RestoreRecord previous = find(next.id()).orElse(null);
+    if (previous == null) {
+      return next.hasEnded() || next.isCommitted()
+          ? Optional.of("restore " + next.id() + " is unknown")
+          : unfinished().map(other -> "restore " + other.id() + " is still running");
+    }
+    boolean losesReport = previous.isCommitted() && !previous.report().equals(next.report());
+    return !previous.equals(next) && (previous.hasEnded() || losesReport)
+        ? Optional.of("the outcome of restore " + next.id() + " is already decided")
+        : Optional.empty();
+  }
+
+  /** Returns the log with a record that has passed {@link #validate}. */
+  public RestoreLog with(RestoreRecord next) {
+    Stream<RestoreRecord> updated =
+        find(next.id()).isPresent()
+            ? records.stream().map(record -> record.id().equals(next.id()) ? next : record)
+            : Stream.concat(Stream.of(next), records.stream());
+    return new RestoreLog(updated.limit(MAX_RECORDS).toList());
+  }
+}

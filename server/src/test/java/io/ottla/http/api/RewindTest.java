@@ -1,0 +1,446 @@
+package io.ottla.http.api;
+
+import static io.ottla.cluster.runtime.TestDeployment.value;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.http.server.StableLeaders;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.service.Services;
+import io.ottla.service.admin.backup.BackupSelector;
+import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.testkit.TestScale;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiPredicate;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Rewinds the cluster {@code c}, whose topic has the event {@code good} at the restore point, and
+ * {@code bad} after it. Whatever fails, the cluster ends up either unchanged or rewound.
+ */
+@Tag("merge")
+class RewindTest {
+  private static final String TAKING_OVER = "taking over the backup";
+  private static final String STARTING = "starting the cluster";
+
+  private final MemoryStore store = new MemoryStore();
+  private final FaultyStore faulty = new FaultyStore(store);
+
+  /** Restore points are written only on demand, so the bucket does not change by itself. */
+  private final BucketSettings bucket =
+      BucketSettings.of(faulty).withBackupInterval(Duration.ofHours(1));
+
+  @TempDir private Path directory;
+
+  @Test
+  void rewindUsesItsOwnBackupAndCanBeUndone() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      populate(api);
+      api.delete("/cluster/c").ok(204);
+      createCluster(api);
+      String good = populate(api);
+      publish(api, "worse");
+      String latest = backUp(api);
+      api.restore("cluster=c&at=" + good, "{}").problem(400, "cluster_required");
+
+      JsonNode result = api.restore(rewindTo(good), "{}").ok(201);
+
+      assertThat(values(api)).containsExactly("good");
+      assertThat(result.required("time").asString()).isEqualTo(good);
+      assertThat(result.required("lost_events").isNull()).isTrue();
+      backUp(api);
+      api.restore(rewindTo(latest), "{}").ok(201);
+      assertThat(values(api)).containsExactly("good", "bad", "worse");
+    }
+  }
+
+  @Test
+  void damagedBackupLeavesTheClusterAsItIs() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      // The server cannot repair these objects by uploading them again.
+      faulty.inject(
+          Fault.CORRUPT_BODY,
+          request -> request.key().contains("/segment/") || request.key().contains("/wal/"));
+
+      api.restore(rewindTo(good) + "&dry_run=true", "{}").problem(422, "damaged_backup");
+      api.restore(rewindTo(good), "{}").problem(422, "damaged_backup");
+
+      assertThat(values(api)).containsExactly("good", "bad");
+    }
+  }
+
+  @Test
+  void dryRunsReportWhatTheRestoresDoAndChangeNothing() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      post(api, "/queue", "{'name':'q','topics':['t']}").ok(201);
+      post(api, "/offset", "{'group':'g','topic':'t','to':'latest'}").ok(200);
+      String time = backUp(api);
+      api.delete("/topic/t?force=true").ok(204);
+      backUp(api);
+      List<String> restorePoints = restorePointKeys();
+      String undo = "topics=t&at=" + time;
+
+      JsonNode topics = api.restore(undo + "&dry_run=true", "{}").ok(201);
+      JsonNode cluster = api.restore(rewindTo(good) + "&dry_run=true", "{}").ok(201);
+      api.restore(undo + "&into=other&dry_run=true", "{}").ok(201);
+
+      assertThat(restorePointKeys()).isEqualTo(restorePoints);
+      api.get("/topic/t").problem(404, "topic_not_found");
+      api.get("/cluster/other").problem(404, "cluster_not_found");
+      assertThat(topics.toString()).contains("\"groups\":1", "\"restored_queues\":[\"q\"]");
+      assertThat(api.restore(undo, "{}").ok(201)).isEqualTo(topics);
+      api.restore(undo + "&dry_run=true", "{}").problem(409, "topic_exists");
+      publish(api, "job");
+      api.restore(rewindTo(good), "{}").problem(409, "data_loss_not_allowed");
+      assertThat(api.restore(rewindTo(good) + "&force=true", "{}").ok(201)).isEqualTo(cluster);
+    }
+  }
+
+  @Test
+  void requestReturnsWhileTheRestoreRunsAndExcludesOthers() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      faulty.inject(Fault.STALL, request -> request.key().contains("/restore-point/"));
+
+      String id = api.post("/restore?" + rewindTo(good), "{}").ok(202).required("id").asString();
+
+      assertThat(api.get("/restore/" + id).ok(200).required("state").asString())
+          .isEqualTo("running");
+      api.post("/restore?topics=t&as=u", "{}").problem(429, "backup_running");
+      api.delete("/backup/c").problem(429, "backup_running");
+      api.get("/restore/unknown").problem(404, "backup_not_found");
+      faulty.heal();
+      api.awaitRestore(id).ok(201);
+    }
+  }
+
+  @Test
+  void clusterGetsItsBackupBackFromARewindThatFailsAfterTakingItOver() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+
+      String id = startRewind(server.services(), good, at(STARTING, RewindTest::cancel));
+
+      api.awaitRestore(id).problem(409, "restore_failed");
+      assertThat(values(api)).containsExactly("good", "bad");
+      backUp(api);
+      api.restore("topics=t&as=copy", "{}").ok(201);
+      assertThat(api.get("/events?topic=copy&partition=0").ok(200).required("events")).hasSize(2);
+    }
+  }
+
+  /** Each round kills the server at a later rename or deletion, until the rewind needs no more. */
+  @Test
+  @Tag("soak")
+  void crashAtAnyStepLeavesTheOldClusterOrTheNewOne() throws IOException {
+    String good;
+    try (var server = open(new SystemDisk())) {
+      createCluster(server.api());
+      good = populate(server.api());
+    }
+    Set<Integer> outcomes = new HashSet<>();
+    for (int steps = 0; ; steps += TestScale.of(7, 1)) {
+      Optional<String> id = rewindUntilCrash(good, steps);
+      if (id.isEmpty()) {
+        break;
+      }
+
+      try (var server = open(new SystemDisk())) {
+        Api api = server.api();
+        int status = api.awaitRestore(id.get()).status();
+        await().untilAsserted(() -> api.get("/health/ready").ok(200));
+        assertThat(values(api))
+            .as("after %d steps, with status %d", steps, status)
+            .isEqualTo(status == 201 ? List.of("good") : List.of("good", "bad"));
+        if (status == 201) {
+          publish(api, "bad");
+        }
+        backUp(api);
+        outcomes.add(status);
+      }
+    }
+    assertThat(outcomes).containsExactlyInAnyOrder(201, 409);
+  }
+
+  /** Returns the id of the rewind, or empty if it has succeeded without a crash. */
+  private Optional<String> rewindUntilCrash(String time, int steps) throws IOException {
+    AtomicBoolean isCounting = new AtomicBoolean();
+    AtomicBoolean hasCrashed = new AtomicBoolean();
+    AtomicInteger remaining = new AtomicInteger(steps);
+    Disk disk =
+        failingIf(
+            (operation, _) -> {
+              if (isCounting.get()
+                  && Thread.currentThread().getName().equals("restore")
+                  && Set.of("rename", "deleteTree").contains(operation)
+                  && remaining.getAndDecrement() == 0) {
+                hasCrashed.set(true);
+              }
+              return hasCrashed.get();
+            });
+    try (var server = open(disk)) {
+      await().untilAsserted(() -> server.api().get("/health/ready").ok(200));
+      String id = startRewind(server.services(), time, at(TAKING_OVER, () -> isCounting.set(true)));
+      await()
+          .until(
+              () ->
+                  hasCrashed.get()
+                      || value(server.services().restoreBackup().status(id)).record().hasEnded());
+      return Optional.of(id).filter(_ -> hasCrashed.get());
+    }
+  }
+
+  @Test
+  @Tag("soak")
+  void rewindContinuesThroughElections() throws Exception {
+    try (var nodes = bootstrap()) {
+      String good = populate(nodes.api(1));
+      int starter = nodes.controllerId();
+      RestoreProgress electAtEachStep =
+          (phase, _, _) -> {
+            if (phase.equals(TAKING_OVER) || phase.equals(STARTING)) {
+              Api api = nodes.api(nodes.moveController());
+              await()
+                  .untilAsserted(
+                      () ->
+                          assertThat(
+                                  api.get("/restore")
+                                      .ok(200)
+                                      .at("/restores/0/progress/phase")
+                                      .asString())
+                              .isEqualTo(phase));
+            }
+          };
+
+      String id = startRewind(nodes.services(starter), good, electAtEachStep);
+
+      nodes.api(starter % 3 + 1).awaitRestore(id).ok(201);
+      assertEveryNodeHas(nodes, "good");
+    }
+  }
+
+  @Test
+  @Tag("soak")
+  void anotherControllerEndsARewindWhoseNodeHasRestarted() throws Exception {
+    try (var nodes = bootstrap()) {
+      String good = populate(nodes.api(1));
+      int starter = nodes.controllerId();
+      var deployment = nodes.deployment(starter);
+      AtomicBoolean hasTakenOver = new AtomicBoolean();
+      Runnable waitForStop =
+          () -> {
+            hasTakenOver.set(true);
+            await().until(deployment::isStopping);
+            cancel();
+          };
+      String id = startRewind(nodes.services(starter), good, at(STARTING, waitForStop));
+      await().untilTrue(hasTakenOver);
+
+      nodes.moveController();
+      nodes.stop(starter);
+      nodes.start(starter);
+
+      nodes.api(starter % 3 + 1).awaitRestore(id).problem(409, "restore_failed");
+      assertEveryNodeHas(nodes, "good", "bad");
+    }
+  }
+
+  /** Each node fails when it has deleted its old broker, and has just installed the new one. */
+  @Test
+  @Tag("soak")
+  void rewindCompletesAfterAllNodesHaveCrashedInTheMiddleOfTheSwap() throws Exception {
+    try (var nodes = bootstrap()) {
+      String good = populate(nodes.api(1));
+      Set<Path> crashed = ConcurrentHashMap.newKeySet();
+      Disk disk =
+          failingIf(
+              (operation, path) -> {
+                Path relative = directory.relativize(path);
+                String name = relative.toString();
+                boolean hasCrashed =
+                    crashed.contains(relative.getName(0))
+                        && name.matches(".*/(c|\\.restore)(/.*)?");
+                if (operation.equals("rename") && name.matches(".*/\\.restore/[^/]+/broker-.")) {
+                  crashed.add(relative.getName(0));
+                }
+                return hasCrashed;
+              });
+      restartAll(nodes, disk);
+      assertEveryNodeHas(nodes, "good", "bad");
+      String id = startRewind(nodes.services(nodes.controllerId()), good, RestoreProgress.NONE);
+      await().until(() -> crashed.size() == 3);
+
+      restartAll(nodes, new SystemDisk());
+
+      assertEveryNodeHas(nodes, "good");
+      assertThat(nodes.api(1).get("/restore/" + id).ok(200).required("result").isObject()).isTrue();
+    }
+  }
+
+  private static void restartAll(EmbeddedNodes nodes, Disk disk) throws Exception {
+    List<Integer> ids = nodes.ids();
+    for (int node : ids) {
+      nodes.stop(node);
+    }
+    nodes.setDisk(disk);
+    for (int node : ids) {
+      nodes.start(node);
+    }
+  }
+
+  /** Also checks that the backup continues, and that no staged broker remains. */
+  private void assertEveryNodeHas(EmbeddedNodes nodes, String... expected) {
+    for (int node : nodes.ids()) {
+      Api api = nodes.api(node);
+      await().untilAsserted(() -> api.get("/health/ready?scope=node").ok(200));
+      await().untilAsserted(() -> assertThat(values(api)).containsExactly(expected));
+      Path staging = nodes.deployment(node).dataDirectories().getFirst().resolve(".restore");
+      await()
+          .until(
+              () ->
+                  new SystemDisk()
+                      .list(staging).stream().allMatch(path -> path.endsWith("downloads")));
+    }
+    backUp(nodes.api(1));
+  }
+
+  /** Returns a disk that fails an operation if the predicate accepts its name and first path. */
+  private static Disk failingIf(BiPredicate<String, Path> fails) {
+    Disk real = new SystemDisk();
+    InvocationHandler handler =
+        (proxy, method, arguments) -> {
+          if (arguments != null
+              && arguments[0] instanceof Path path
+              && fails.test(method.getName(), path)) {
+            throw new IOException("crashed");
+          }
+          try {
+            return method.getName().equals("writeDurably")
+                ? InvocationHandler.invokeDefault(proxy, method, arguments)
+                : method.invoke(real, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+        };
+    return (Disk)
+        Proxy.newProxyInstance(Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, handler);
+  }
+
+  private EmbeddedDeployment open(Disk disk) throws IOException {
+    return EmbeddedDeployment.open(directory, disk, Optional.of(bucket));
+  }
+
+  private EmbeddedNodes bootstrap() throws Exception {
+    InstantSource clock = InstantSource.system();
+    BrokerSettings settings =
+        EmbeddedNodes.settingsWith(StableLeaders.settings()).withBucket(bucket);
+    var nodes = EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock);
+    nodes.createCluster("c");
+    return nodes;
+  }
+
+  private static void createCluster(Api api) {
+    post(api, "/cluster", "{'name':'c','num_brokers':1}").ok(201);
+  }
+
+  /** Returns the time of the restore point between the two events. */
+  private static String populate(Api api) {
+    post(api, "/topic", "{'name':'t','partitions':1}").ok(201);
+    publish(api, "good");
+    String time = backUp(api);
+    publish(api, "bad");
+    return time;
+  }
+
+  private static String backUp(Api api) {
+    return await()
+        .until(() -> api.post("/cluster/c/backup", "{}"), response -> response.status() != 503)
+        .ok(200)
+        .required("time")
+        .asString();
+  }
+
+  private static String rewindTo(String time) {
+    return "cluster=c&rewind=true&at=" + time;
+  }
+
+  private static String startRewind(Services services, String time, RestoreProgress listener) {
+    var selector =
+        new BackupSelector(Optional.empty(), Optional.of("c"), Optional.of(Instant.parse(time)));
+    var request = new RestoreBackup.ClusterRequest(false, false, true, false);
+    return value(services.restoreBackup().restoreCluster(selector, request, false, listener))
+        .record()
+        .id()
+        .toString();
+  }
+
+  private static RestoreProgress at(String phase, Runnable action) {
+    return (current, _, _) -> {
+      if (current.equals(phase)) {
+        action.run();
+      }
+    };
+  }
+
+  private static void cancel() {
+    throw new CancellationException();
+  }
+
+  private List<String> restorePointKeys() throws IOException {
+    return store.list("").stream()
+        .map(ObjectInfo::key)
+        .filter(key -> key.contains("/restore-point/"))
+        .toList();
+  }
+
+  private static void publish(Api api, String value) {
+    post(api, "/events", "{'topic':'t','value':'%s'}".formatted(value)).ok(201);
+  }
+
+  private static List<String> values(Api api) {
+    return api.get("/events?topic=t&partition=0").ok(200).findValuesAsString("value");
+  }
+
+  private static Api.Response post(Api api, String path, String json) {
+    return api.post(path, json.replace('\'', '"'));
+  }
+}
