@@ -137,7 +137,8 @@ public final class QueueView {
     if (countLeased(ack) == ack.count()) {
       return false;
     }
-    if (ack.type() == AckType.RENEW && unfinishedWithin(ack).findAny().isEmpty()) {
+    if (coversUntakenEvent(ack)
+        || (ack.type() == AckType.RENEW && unfinishedWithin(ack).findAny().isEmpty())) {
       return true;
     }
     return unfinishedWithin(ack)
@@ -145,6 +146,14 @@ public final class QueueView {
         .anyMatch(
             range ->
                 ack.type() != AckType.REJECT || !state.dead.overlaps(range.first(), range.end()));
+  }
+
+  /** A worker has a lease on an event that was never taken if a recovery has lost the take. */
+  private boolean coversUntakenEvent(Ack ack) {
+    long first = state.scan == null ? ack.first() : Math.max(ack.first(), state.scan.nextOffset());
+    return ack.lease() != 0
+        && first < ack.end()
+        && !state.cursor.untaken(index, first, ack.end(), 1).isEmpty();
   }
 
   /**
