@@ -22,6 +22,12 @@ import org.apache.ratis.server.protocol.TermIndex;
  * Immutable.
  */
 public final class UncleanRecovery {
+  /**
+   * Exceeds the elections that the lost members can have held unnoticed. Other groups remember
+   * their terms, and would take new entries of a transaction outbox for old ones.
+   */
+  private static final long SKIPPED_TERMS = 10_000;
+
   private final Disk disk;
   private final GroupSpec spec;
   private final Map<Integer, Path> directories;
@@ -229,8 +235,9 @@ public final class UncleanRecovery {
       RecoveryCopy copy = new RecoveryCopy(disk, spec, directories.get(member));
       List<Path> pathsToInstall =
           member == sourceBrokerId
-              ? copy.stage(source, latestTerm + 1, Optional.empty())
-              : copy.stage(source, latestTerm + 1, Optional.of(directories.get(sourceBrokerId)));
+              ? copy.stage(source, latestTerm + SKIPPED_TERMS, Optional.empty())
+              : copy.stage(
+                  source, latestTerm + SKIPPED_TERMS, Optional.of(directories.get(sourceBrokerId)));
       members.add(
           RecoverySwap.MemberSwap.of(
               member,
@@ -239,6 +246,9 @@ public final class UncleanRecovery {
                   member == sourceBrokerId ? List.of() : ownedDirectories.get(member))));
     }
     return new RecoverySwap(
-        latestTerm + 1, source.lastEntry().getTerm(), source.lastEntry().getIndex(), members);
+        latestTerm + SKIPPED_TERMS,
+        source.lastEntry().getTerm(),
+        source.lastEntry().getIndex(),
+        members);
   }
 }
