@@ -9,9 +9,12 @@ import io.ottla.cluster.backup.BackupRequest.LostEvents;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObject;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObjects;
 import io.ottla.cluster.backup.BackupRequest.RepairedObjects;
+import io.ottla.state.datagroup.DataCommand.OfTransaction;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.OffsetRange;
+import io.ottla.state.transaction.EventLoss;
+import io.ottla.state.transaction.TransactionCommand.RecordLosses;
 import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.log.LogTiering;
@@ -66,6 +69,7 @@ record OffloadedSegments(BackupHost host) {
       throw BackupException.noLeader(METADATA_GROUP);
     }
     List<EventRange> lost = new ArrayList<>();
+    Set<String> topicsWithLoss = new HashSet<>();
     List<LedSegment> segments = ledSegments();
     Set<String> suspects =
         new HashSet<>(archive.findAbsent(segments.stream().map(LedSegment::object).toList()));
@@ -74,6 +78,9 @@ record OffloadedSegments(BackupHost host) {
       if (suspects.contains(segment.object().key())) {
         Optional<SegmentSalvage.DamagedObject> damaged = archive.findDamaged(segment.object());
         if (damaged.isPresent() && !repair(archive, segment)) {
+          if (topicsWithLoss.add(segment.replica().topicName())) {
+            recordLoss(segment.replica().topicName());
+          }
           segment
               .replica()
               .salvage(
@@ -84,6 +91,13 @@ record OffloadedSegments(BackupHost host) {
       }
     }
     return new LostEvents(EventRange.merge(lost).stream().limit(BackupDamage.MAX_OBJECTS).toList());
+  }
+
+  /** Tells all transaction coordinators. It precedes the loss, so that no crash can omit it. */
+  private void recordLoss(String topic) throws IOException {
+    for (int group = 1; group <= host.identity().dataGroupCount(); group++) {
+      host.apply(group, OfTransaction.of(RecordLosses.of(EventLoss.possibleIn(topic))));
+    }
   }
 
   /** Uploads those of the objects again whose segments' files still exist. Blocks for that. */

@@ -4,11 +4,9 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.state.metadata.BackupPeriod;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 
 /**
@@ -51,15 +49,8 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
         || writers.ids().contains(restorePoint.writer());
   }
 
-  /** Each restore appends a period to those of the cluster that it restores. */
   private boolean descendsFrom(RestoreChain chain) throws IOException {
-    List<BackupPeriod> own = identity.backupPeriods();
-    List<BackupPeriod> other =
-        SelectedBackup.readMetadata(chain)
-            .identity()
-            .map(ClusterIdentity::backupPeriods)
-            .orElse(List.of());
-    return other.size() <= own.size() && other.equals(own.subList(0, other.size()));
+    return SelectedBackup.readMetadata(chain).identity().map(identity::descendsFrom).orElse(true);
   }
 
   /** Finds an own restore point that another server's follows, by binary search. */

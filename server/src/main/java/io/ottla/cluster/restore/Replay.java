@@ -286,11 +286,7 @@ final class Replay implements AutoCloseable {
     for (TransactionalId id : table.all()) {
       if (id.hasOpenTransaction()) {
         var abort = new TransactionStep.ForceAbort(id.transactionNumber(), false);
-        // An exhausted epoch requires a producer id. Any will do, because no client receives it.
-        apply(
-            group,
-            new TransactionCommand.ApplyStep(
-                id.name(), abort, OptionalLong.of(id.producer().producerId())));
+        apply(group, new TransactionCommand.ApplyStep(id.name(), abort, OptionalLong.empty()));
       }
     }
     if (!table.all().isEmpty()) {

@@ -12,6 +12,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueTable;
+import io.ottla.state.transaction.CommitHistory;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionOutbox;
@@ -177,6 +178,11 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   /** Returns the ids with which a partition deduplicates events. */
   public List<IdWindow.Snapshot> eventIds(Topic topic, int partition) {
     return groupOf(topic, partition).eventIds().snapshot(new PartitionId(topic.id(), partition));
+  }
+
+  /** Returns the transactions that a data group had committed, and their losses. */
+  public CommitHistory.Snapshot commitHistory(int group) {
+    return replay.dataGroup(group).transactions().receipts().history().snapshot();
   }
 
   /**

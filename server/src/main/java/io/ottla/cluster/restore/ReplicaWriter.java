@@ -18,6 +18,8 @@ import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.transaction.EventLoss;
+import io.ottla.state.transaction.TransactionCommand.RecordLosses;
 import io.ottla.storage.segment.RemoteSegment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -79,6 +81,7 @@ final class ReplicaWriter {
       replay.load(
           groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
       giveUpLostJobs(replay);
+      recordLoss(replay);
       replay.fenceTransactionalIds();
       replay.fenceConsumers();
       for (GroupSpec group : groups) {
@@ -101,6 +104,15 @@ final class ReplicaWriter {
           request.identity().name(),
           replay.metadata().view().queueOfSource(lost.getKey()).map(Queue::name).orElse("unknown"),
           lost.getValue());
+    }
+  }
+
+  /** A coordinator's node may not replay the damaged groups, so it cannot tell their topics. */
+  private void recordLoss(Replay replay) throws IOException {
+    if (!request.damagedKeys().isEmpty()) {
+      for (int group : replay.dataGroupNumbers()) {
+        replay.apply(group, RecordLosses.of(EventLoss.ANYWHERE));
+      }
     }
   }
 

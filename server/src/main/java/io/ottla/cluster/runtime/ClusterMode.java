@@ -10,6 +10,7 @@ import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.transaction.Rollback;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +26,9 @@ interface ClusterMode {
   BrokerLocator locator();
 
   MetadataGroup metadata();
+
+  /** Implements {@link ServingCluster#rollbacks}. */
+  List<Rollback> rollbacks();
 
   /** Returns a group, wherever its leader is. Group 0 is the metadata group. */
   ReplicationGroup group(int number);

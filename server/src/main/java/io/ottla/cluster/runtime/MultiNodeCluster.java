@@ -29,6 +29,7 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.transaction.Rollback;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -166,6 +167,11 @@ final class MultiNodeCluster implements ClusterMode {
   @Override
   public MetadataGroup metadata() {
     return metadata;
+  }
+
+  @Override
+  public List<Rollback> rollbacks() {
+    return List.of();
   }
 
   @Override

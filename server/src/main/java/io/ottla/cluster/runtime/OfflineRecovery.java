@@ -117,7 +117,7 @@ public final class OfflineRecovery implements AutoCloseable {
     if (execute) {
       // In a multi-node deployment, the other nodes still have the metadata.
       if (!isMultiNode()) {
-        adoption.beginRecovery();
+        adoption.beginRecovery(ClusterLayout.groups(file.identity()), wallClock.millis());
       }
       adoption.adopt(brokerId, realPath);
       lines.add("Done.");

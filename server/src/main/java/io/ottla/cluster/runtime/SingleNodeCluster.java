@@ -18,6 +18,7 @@ import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.transaction.Rollback;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,9 @@ final class SingleNodeCluster implements ClusterMode {
   private final MetadataGroup metadata;
   private final BrokerLocator locator;
 
+  /** A single server is recovered only while it is stopped. */
+  private final List<Rollback> rollbacks;
+
   SingleNodeCluster(ServingCluster cluster, ClusterComponents components, ServerAddress address) {
     this.cluster = cluster;
     this.components = components;
@@ -38,6 +42,7 @@ final class SingleNodeCluster implements ClusterMode {
         new MetadataGroup(
             group(METADATA_GROUP), ClusterView.empty(), _ -> components.onChange().run());
     this.locator = new SingleNodeLocator(components, address);
+    this.rollbacks = components.directories().recoveryState().rollbacks();
   }
 
   /**
@@ -66,6 +71,11 @@ final class SingleNodeCluster implements ClusterMode {
   @Override
   public MetadataGroup metadata() {
     return metadata;
+  }
+
+  @Override
+  public List<Rollback> rollbacks() {
+    return rollbacks;
   }
 
   @Override

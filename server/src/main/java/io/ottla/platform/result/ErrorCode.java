@@ -47,6 +47,8 @@ public enum ErrorCode {
   PRODUCER_EXPIRED(Category.CONFLICT, false),
   SEQUENCE_REUSED(Category.CONFLICT, false),
   SEQUENCE_TOO_OLD(Category.CONFLICT, false),
+  /** A repeated transaction had committed, but a restore or recovery may have lost its events. */
+  EVENTS_LOST(Category.CONFLICT, false),
   NOT_COMMITTED(Category.UNAVAILABLE, true),
   NO_LEADER(Category.UNAVAILABLE, true),
   /** A request to another node failed, although that node may be running. */

@@ -2,6 +2,7 @@ package io.ottla.service.transaction;
 
 import static io.ottla.state.transaction.TransactionResult.DONE;
 import static io.ottla.state.transaction.TransactionResult.DUPLICATE;
+import static io.ottla.state.transaction.TransactionResult.EVENTS_LOST;
 import static io.ottla.state.transaction.TransactionResult.STALE_CURSOR;
 
 import io.ottla.cluster.api.DataGroup;
@@ -25,6 +26,7 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.transaction.TransactionInput.CoordinatorOutcome;
 import io.ottla.state.datagroup.DataGroupTransactions;
 import io.ottla.state.limit.LimitExceeded;
+import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
@@ -33,8 +35,10 @@ import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
+import io.ottla.state.transaction.TransactionResult;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -178,7 +182,21 @@ public final class PublishAndCommit {
       TransactionEvents events,
       long startNanos) {
     CommitTransaction toCommand(List<TransactionPart> parts) {
-      return new CommitTransaction(dedupToken(), parts, receipt().stream().toList());
+      return new CommitTransaction(
+          dedupToken(), parts, receipt().stream().toList(), changedTopics());
+    }
+
+    /**
+     * Returns the topics whose losses concern a retry. The input counts as the offsets topic, which
+     * no restore replaces, so a transaction with input is never committed again.
+     */
+    List<String> changedTopics() {
+      List<String> topics =
+          new ArrayList<>(request.events().stream().map(TopicEvent::topic).distinct().toList());
+      if (!topics.isEmpty() && !input.fingerprint().isEmpty()) {
+        topics.add(Names.CONSUMER_OFFSETS);
+      }
+      return topics;
     }
 
     /** Returns the receipt, unless a sequence or nothing at all identifies a retry. */
@@ -266,16 +284,18 @@ public final class PublishAndCommit {
     }
     return leader.then(
         state -> {
-          boolean hasReceipt =
-              prepared.receipt().map(state.receipts()::check).equals(Optional.of(DUPLICATE));
-          if ((hasReceipt && !mayBeReplay)
-              || state.checkCommit(prepared.toCommand(List.of()), 0) == DUPLICATE) {
-            return ServiceResult.ok(
-                awaitDelivery(
-                    prepared,
-                    coordinator,
-                    List.of(),
-                    new CoordinatorOutcome(DUPLICATE, Optional.empty())));
+          CommitTransaction retry = prepared.toCommand(List.of());
+          TransactionResult byReceipt =
+              prepared
+                  .receipt()
+                  .map(receipt -> state.receipts().check(receipt, retry.topics()))
+                  .orElse(DONE);
+          boolean hasReceipt = byReceipt == DUPLICATE || byReceipt == EVENTS_LOST;
+          TransactionResult result =
+              hasReceipt && !mayBeReplay ? byReceipt : state.checkCommit(retry, 0);
+          if (result == DUPLICATE || result == EVENTS_LOST) {
+            return toServiceResult(new CoordinatorOutcome(result, Optional.empty()))
+                .map(outcome -> awaitDelivery(prepared, coordinator, List.of(), outcome));
           }
           return ServiceResult.rejected(hasReceipt ? error.possiblyAppended() : error);
         });
@@ -383,6 +403,14 @@ public final class PublishAndCommit {
           ServiceResult.rejected(
               ErrorCode.ID_REUSED,
               "this Idempotency-Key was already used for a different transaction");
+      case EVENTS_LOST ->
+          ServiceResult.rejected(
+              ServiceError.of(
+                      ErrorCode.EVENTS_LOST,
+                      "this transaction had committed, but a restore or recovery may have lost some"
+                          + " or all of its events: look for them in their topics, and publish the"
+                          + " missing ones in a new request, with a new key or sequence")
+                  .possiblyAppended());
       case STALE_CURSOR ->
           ServiceResult.rejected(
               ErrorCode.STALE_CURSOR,

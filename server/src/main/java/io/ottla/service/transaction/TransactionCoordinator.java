@@ -2,6 +2,7 @@ package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -11,9 +12,11 @@ import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
 import io.ottla.state.datagroup.DataGroupTransactions;
+import io.ottla.state.transaction.Rollback;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionCommand.DeleteIds;
+import io.ottla.state.transaction.TransactionCommand.RecordRollbacks;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep;
@@ -60,6 +63,9 @@ final class TransactionCoordinator {
    */
   private Map<TransactionKey, Long> firstSeenNanos = Map.of();
 
+  /** The rollbacks that the group is known to have recorded. */
+  private volatile List<Rollback> recordedRollbacks = List.of();
+
   private long lastExpirationNanos = System.nanoTime();
 
   private record TransactionKey(long term, String transactionalId, long number) {}
@@ -81,13 +87,27 @@ final class TransactionCoordinator {
 
   /**
    * Returns the local leader's transaction state. If there is no local leader, returns an error
-   * that identifies the leader's node, if known.
+   * that identifies the leader's node, if known. Blocks on the first call after a recovery.
    */
   ServiceResult<DataGroupTransactions> state() {
     return group
         .localLeader()
-        .map(leader -> ServiceResult.ok(leader.transactions()))
+        .map(leader -> recordRollbacks().map(_ -> leader.transactions()))
         .orElseGet(this::noLeader);
+  }
+
+  /** Precedes each decision, so that none relies on what an unclean recovery has lost. */
+  private ServiceResult<Done> recordRollbacks() {
+    List<Rollback> rollbacks = cluster.rollbacks();
+    if (rollbacks.equals(recordedRollbacks)) {
+      return ServiceResult.ok(Done.DONE);
+    }
+    ServiceResult<Done> result =
+        group.execute(List.of(OfTransaction.of(new RecordRollbacks(rollbacks))));
+    if (result instanceof ServiceResult.Ok) {
+      recordedRollbacks = rollbacks;
+    }
+    return result.mapError(ServiceError::notAppended);
   }
 
   private <T> ServiceResult<T> noLeader() {
@@ -133,7 +153,8 @@ final class TransactionCoordinator {
   ServiceResult<TransactionOutcome> submitStep(String transactionalId, TransactionStep step) {
     boolean wasOpen = find(transactionalId).filter(TransactionalId::hasOpenTransaction).isPresent();
     ServiceResult<TransactionOutcome> result =
-        submit(new ApplyStep(transactionalId, step, OptionalLong.empty()));
+        recordRollbacks()
+            .then(_ -> submit(new ApplyStep(transactionalId, step, OptionalLong.empty())));
     if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome first)
         && first.result() == TransactionResult.NEEDS_PRODUCER_ID) {
       result =
@@ -196,10 +217,10 @@ final class TransactionCoordinator {
   }
 
   /**
-   * Resends pending outbox entries, aborts timed-out transactions and expires idle transactional
-   * ids. Does not block.
+   * Resends pending outbox entries, aborts timed-out transactions, expires idle transactional ids,
+   * and records rollbacks, so that they reach the backup. Does not block.
    *
-   * @return true if a transaction is open or the outbox is not empty
+   * @return true if a transaction is open, the outbox is not empty, or a rollback is not recorded
    */
   boolean tick(DataGroupTransactions state, long term) {
     state
@@ -230,7 +251,12 @@ final class TransactionCoordinator {
       var _ =
           group.accumulator().submit(List.of(OfTransaction.of(new DeleteIds("", true, cutoffMs))));
     }
-    return !stillOpen.isEmpty() || state.outbox().pendingBytes() > 0;
+    List<Rollback> rollbacks = cluster.rollbacks();
+    boolean lacksRollback = !state.receipts().history().hasRollbacks(rollbacks);
+    if (lacksRollback) {
+      var _ = group.accumulator().submit(List.of(OfTransaction.of(new RecordRollbacks(rollbacks))));
+    }
+    return !stillOpen.isEmpty() || state.outbox().pendingBytes() > 0 || lacksRollback;
   }
 
   /** Aborts a transaction unless it has ended. If that fails, the next tick retries it. */

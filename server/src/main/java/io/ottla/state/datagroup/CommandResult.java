@@ -29,7 +29,8 @@ public sealed interface CommandResult {
   CommandResult SEQUENCE_TOO_OLD =
       new NotAppended(
           Reason.SEQUENCE_TOO_OLD,
-          "the sequence number is too old, and its result is no longer retained");
+          "the result for this sequence is no longer retained, because it is too old or events were"
+              + " lost: look for its events, and send the missing ones with a new sequence");
   CommandResult PRODUCER_EXPIRED =
       new NotAppended(Reason.PRODUCER_EXPIRED, "the producer has expired or was deleted");
   CommandResult APPENDED_BEFORE =

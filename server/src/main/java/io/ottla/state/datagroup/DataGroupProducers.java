@@ -30,6 +30,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -200,6 +201,15 @@ final class DataGroupProducers {
     }
   }
 
+  /**
+   * Makes sure that no batch with a record at the offsets {@code [first, end)}, which are lost, is
+   * reported as a duplicate.
+   */
+  void forgetRecordsAt(PartitionReplica replica, long first, long end) {
+    replica.producers().evictSequencesAt(first, end);
+    expired.addKafka(replica.kafkaProducers().forgetRecordsAt(first, end));
+  }
+
   /** Returns the number of partitions that have sequence state for a Kafka producer. */
   int partitionCountOf(long producerId) {
     return (int)
@@ -215,18 +225,20 @@ final class DataGroupProducers {
     partitions.forEach(replica -> replica.kafkaProducers().remove(producerId));
   }
 
-  synchronized TransactionResult checkTransaction(SequenceDedupToken token) {
+  synchronized TransactionResult checkTransaction(
+      SequenceDedupToken token, LongFunction<TransactionResult> checkRetry) {
     return expired.http().contains(token.producer().producerId())
         ? TransactionResult.SEQUENCE_TOO_OLD
-        : transactionSequences.checkTransaction(token);
+        : transactionSequences.checkTransaction(token, checkRetry);
   }
 
   Optional<LimitExceeded> checkTransactionLimit(SequenceDedupToken token) {
     return transactionSequences.checkLimit(token, limits.get());
   }
 
-  synchronized void recordTransaction(SequenceDedupToken token, long nowMs) {
-    transactionSequences.recordAppend(token, 0, 1, nowMs, limits.get());
+  /** The commit number takes the place of the offset. */
+  synchronized void recordTransaction(SequenceDedupToken token, long commitNumber, long nowMs) {
+    transactionSequences.recordAppend(token, commitNumber, 1, nowMs, limits.get());
   }
 
   synchronized ByteBuffer saveTransactionSequences() {

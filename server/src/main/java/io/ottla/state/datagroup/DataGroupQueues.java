@@ -41,6 +41,9 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
     if (exceeded.isPresent()) {
       return new CommandResult.OverLimit(exceeded.get());
     }
+    if (queueCommand instanceof GiveUp lost) {
+      group.appender().forgetAppends(replica, lost.first(), lost.end());
+    }
     group.jobIds().beforeCommand(key, queueCommand, endOffset);
     var result = table.apply(key, queueCommand, replica.startOffset(), endOffset);
     if (queueCommand instanceof QueueCommand.ChangeJob change

@@ -11,6 +11,7 @@ import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.IdWindow.IdEntry;
+import io.ottla.state.transaction.CommitHistory;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.CommitReceipt.ReceiptType;
 import io.ottla.state.transaction.TransactionCodec;
@@ -25,6 +26,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -39,7 +41,8 @@ import java.util.function.Supplier;
  * <h2>Invariants</h2>
  *
  * <ul>
- *   <li>A receipt is added by the entry that commits its transaction, and by no other.
+ *   <li>A receipt is added by the entry that commits its transaction, and by no other. Its offset
+ *       is the commit number. If a transaction has committed twice, the higher number applies.
  *   <li>All idempotency keys of an owner that are younger than {@link #keyWindowMs} are retained.
  *   <li>A receipt is <i>protected</i> for its minimum window, and is not evicted in that time.
  *       Instead, {@link #checkLimit} rejects the receipts that an owner's share has no space for.
@@ -64,6 +67,8 @@ public final class DataGroupReceipts implements StateComponent {
               .thenComparing(WindowKey::type)
               .thenComparingLong(WindowKey::minWindowMs));
 
+  private final CommitHistory history = new CommitHistory();
+
   /** The commit time of the newest key in any window that has been removed, or 0. */
   private long removedUpToMs;
 
@@ -76,7 +81,8 @@ public final class DataGroupReceipts implements StateComponent {
   /** The receipt section of a checkpoint. */
   record Snapshot(
       @JsonProperty("windows") List<SavedWindow> windows,
-      @JsonProperty("removed_up_to_ms") long removedUpToMs) {}
+      @JsonProperty("removed_up_to_ms") long removedUpToMs,
+      @JsonProperty("history") CommitHistory.Snapshot history) {}
 
   /** A window, with its receipts in the format of {@link IdWindow.Snapshot}. */
   record SavedWindow(
@@ -85,22 +91,31 @@ public final class DataGroupReceipts implements StateComponent {
       @JsonProperty("min_window_ms") long minWindowMs,
       @JsonProperty("receipts") ByteBuffer receipts) {}
 
+  /** Returns the commit numbers and losses, which also apply to transactions with a sequence. */
+  public CommitHistory history() {
+    return history;
+  }
+
   /**
    * Looks up a receipt.
    *
-   * @return {@code DUPLICATE} if it is present, {@code KEY_REUSED} if its identifier belongs to a
-   *     different transaction, and otherwise {@code DONE}
+   * @param topics the names of the topics that the transaction changes
+   * @return {@code DONE} if it is absent, {@code KEY_REUSED} if its identifier belongs to a
+   *     different transaction, and otherwise the result of {@link CommitHistory#checkRetry}
    */
-  public synchronized TransactionResult check(CommitReceipt receipt) {
-    for (IdWindow window : windowsOf(receipt.owner(), receipt.type())) {
-      IdEntry original = window.find(receipt.idHash());
-      if (original != null) {
-        return original.checksum() == receipt.checksum()
-            ? TransactionResult.DUPLICATE
-            : TransactionResult.KEY_REUSED;
-      }
+  public synchronized TransactionResult check(CommitReceipt receipt, List<String> topics) {
+    IdEntry original =
+        windowsOf(receipt.owner(), receipt.type()).stream()
+            .map(window -> window.find(receipt.idHash()))
+            .filter(Objects::nonNull)
+            .max(Comparator.comparingLong(IdEntry::offset))
+            .orElse(null);
+    if (original == null) {
+      return TransactionResult.DONE;
     }
-    return TransactionResult.DONE;
+    return original.checksum() == receipt.checksum()
+        ? history.checkRetry(original.offset(), topics)
+        : TransactionResult.KEY_REUSED;
   }
 
   private Collection<IdWindow> windowsOf(Owner owner, ReceiptType type) {
@@ -177,22 +192,16 @@ public final class DataGroupReceipts implements StateComponent {
         .reduce(Math.clamp(nowMs - removedUpToMs, 0, EventIdTracker.WINDOW_MS), Math::min);
   }
 
-  /**
-   * Adds a receipt that has passed {@link #checkLimit} unless it is present, and evicts old
-   * receipts.
-   */
+  /** Adds a receipt that has passed {@link #checkLimit}, and evicts old receipts. */
   synchronized void add(CommitReceipt receipt, long nowMs, StateLimits limits) {
     IdWindow window = windows.computeIfAbsent(WindowKey.of(receipt), _ -> new IdWindow());
     if (window.size() == 0) {
       window.markEvictedUpTo(removedUpToMs);
     }
-    if (window.find(receipt.idHash()) == null) {
-      // A receipt has no offset, so it takes the next serial number in its window.
-      long serial = window.size() == 0 ? 0 : window.get(window.size() - 1).offset() + 1;
-      window.add(
-          new IdEntry(
-              receipt.idHash(), receipt.checksum(), nowMs, serial, nowMs, IdWindow.JobLoss.NONE));
-    }
+    long number = history.nextNumber(nowMs);
+    window.add(
+        new IdEntry(
+            receipt.idHash(), receipt.checksum(), nowMs, number, nowMs, IdWindow.JobLoss.NONE));
     expireBefore(nowMs - EventIdTracker.WINDOW_MS);
     enforceLimit(limits.of(StateKind.IDEMPOTENCY_KEYS), nowMs);
   }
@@ -249,7 +258,8 @@ public final class DataGroupReceipts implements StateComponent {
 
   @Override
   public synchronized Supplier<byte[]> capture() {
-    if (windows.isEmpty() && removedUpToMs == 0) {
+    CommitHistory.Snapshot capturedHistory = history.snapshot();
+    if (capturedHistory.equals(CommitHistory.Snapshot.EMPTY)) {
       return () -> new byte[0];
     }
     Map<WindowKey, IdWindow.Snapshot> captured = new LinkedHashMap<>();
@@ -265,7 +275,7 @@ public final class DataGroupReceipts implements StateComponent {
                       key.type(),
                       key.minWindowMs(),
                       ByteBuffer.wrap(receipts.toBytes()))));
-      return TransactionCodec.write(new Snapshot(saved, capturedRemovedUpToMs));
+      return TransactionCodec.write(new Snapshot(saved, capturedRemovedUpToMs, capturedHistory));
     };
   }
 
@@ -276,6 +286,7 @@ public final class DataGroupReceipts implements StateComponent {
     }
     Snapshot snapshot = TransactionCodec.read(ByteBuffer.wrap(section), Snapshot.class);
     removedUpToMs = snapshot.removedUpToMs();
+    history.restore(snapshot.history());
     for (SavedWindow saved : snapshot.windows()) {
       IdWindow.Snapshot receipts = IdWindow.Snapshot.readFrom(saved.receipts());
       IdWindow window = new IdWindow();

@@ -14,14 +14,18 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.transaction.CommitHistory;
 import io.ottla.state.transaction.CommitReceipt;
+import io.ottla.state.transaction.EventLoss;
 import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.state.transaction.Rollback;
 import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
@@ -31,6 +35,8 @@ import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionCommand.ConfirmOpen;
 import io.ottla.state.transaction.TransactionCommand.DeleteIds;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
+import io.ottla.state.transaction.TransactionCommand.RecordLosses;
+import io.ottla.state.transaction.TransactionCommand.RecordRollbacks;
 import io.ottla.state.transaction.TransactionCommand.RequestConfirmation;
 import io.ottla.state.transaction.TransactionCommand.StageOffsets;
 import io.ottla.state.transaction.TransactionFences;
@@ -42,6 +48,7 @@ import io.ottla.state.transaction.TransactionOutbox.OutboxSnapshot;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.EndTxn;
+import io.ottla.state.transaction.TransactionStep.ForceAbort;
 import io.ottla.state.transaction.TransactionTable;
 import io.ottla.state.transaction.TransactionUsage;
 import io.ottla.state.transaction.TransactionalId;
@@ -51,6 +58,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -88,6 +96,7 @@ public final class DataGroupTransactions implements StateComponent {
 
   private final DataGroupProducers producers;
   private final DataGroupReceipts receipts = new DataGroupReceipts();
+  private final CommitHistory history = receipts.history();
   private volatile boolean isUsed;
 
   /** The transaction section of a checkpoint. */
@@ -158,13 +167,18 @@ public final class DataGroupTransactions implements StateComponent {
    * no side effects.
    */
   public TransactionResult checkCommit(CommitTransaction commit, long nowMs) {
-    TransactionResult result = commit.dedupToken().map(producers::checkTransaction).orElse(DONE);
+    TransactionResult result =
+        commit.dedupToken().map(token -> checkSequence(token, commit.topics())).orElse(DONE);
     for (CommitReceipt receipt : commit.receipts()) {
       if (result == DONE && receipt.type() == CommitReceipt.ReceiptType.KEY) {
-        result = receipts.check(receipt);
+        result = receipts.check(receipt, commit.topics());
       }
     }
     return result;
+  }
+
+  private TransactionResult checkSequence(SequenceDedupToken token, List<String> topics) {
+    return producers.checkTransaction(token, number -> history.checkRetry(number, topics));
   }
 
   /** Returns the limit that a commit would currently exceed, if any. Has no side effects. */
@@ -187,8 +201,33 @@ public final class DataGroupTransactions implements StateComponent {
       case ConfirmOpen(long producerId, long number) ->
           discardSequences(fences.confirm(producerId, number, stateMachine.limits()));
       case DeleteIds delete -> result = new CommandResult.TransactionOutcome(table.delete(delete));
+      case RecordLosses losses -> recordLosses(losses);
+      case RecordRollbacks(List<Rollback> rollbacks) -> recordRollbacks(rollbacks, entry);
     }
     return result;
+  }
+
+  private void recordLosses(RecordLosses command) {
+    history.addLosses(Set.copyOf(command.replacedTopics()), command.losses());
+    table.forgetCommits();
+  }
+
+  /**
+   * An open transaction may have lost writes in a participant, or participants in its coordinator.
+   * Its producer does not notice either, and would commit the rest.
+   */
+  private void recordRollbacks(List<Rollback> rollbacks, Entry entry) throws IOException {
+    for (Rollback rollback : rollbacks) {
+      if (history.addRollback(rollback)) {
+        recordLosses(RecordLosses.of(EventLoss.ANYWHERE));
+        for (TransactionalId id : table.all()) {
+          if (rollback.group() == group || id.participantGroups().contains(rollback.group())) {
+            var abort = new ForceAbort(id.transactionNumber(), false);
+            applyStep(new ApplyStep(id.name(), abort, OptionalLong.empty()), entry);
+          }
+        }
+      }
+    }
   }
 
   private CommandResult commit(CommitTransaction commit, Entry entry) throws IOException {
@@ -208,11 +247,12 @@ public final class DataGroupTransactions implements StateComponent {
       if (exceeded.isPresent()) {
         return new CommandResult.OverLimit(exceeded.get());
       }
+      long nowMs = entry.appendTimeMs();
       commit
           .dedupToken()
-          .ifPresent(token -> producers.recordTransaction(token, entry.appendTimeMs()));
+          .ifPresent(token -> producers.recordTransaction(token, history.nextNumber(nowMs), nowMs));
       for (CommitReceipt receipt : commit.receipts()) {
-        receipts.add(receipt, entry.appendTimeMs(), stateMachine.limits());
+        receipts.add(receipt, nowMs, stateMachine.limits());
       }
       for (TransactionPart part : commit.parts()) {
         applyOrEnqueue(part, entry);
@@ -223,7 +263,8 @@ public final class DataGroupTransactions implements StateComponent {
 
   private boolean hasReceipt(CommitTransaction commit) {
     return commit.receipts().stream()
-        .anyMatch(receipt -> receipts.check(receipt) == TransactionResult.DUPLICATE);
+        .anyMatch(
+            receipt -> receipts.check(receipt, commit.topics()) == TransactionResult.DUPLICATE);
   }
 
   /** Checks that all events that a transaction acknowledges are still held by their leases. */

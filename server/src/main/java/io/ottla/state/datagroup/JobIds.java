@@ -21,19 +21,25 @@ import java.util.Map;
  *   <li>If a request or retention removes an unfinished job or a dead letter, its id has a {@link
  *       JobLoss} for as long as it is in the window. A publish of that id is then either stored or
  *       rejected, and never reported as repeated.
- *   <li>Only a cancellation lets an id be stored again, and no queue then has both jobs unfinished.
+ *   <li>Only a cancellation or the loss of its event lets an id be stored again, and no queue then
+ *       has both jobs unfinished.
  * </ul>
  *
  * <p>Any thread may call {@link #lookUp}. The other methods are for the apply thread.
  */
 record JobIds(EventIdTracker ids, QueueTable queues) {
-  /** Marks the ids of the jobs that a command is about to discard or give up. */
+  /** Marks the ids of the jobs that a command is about to discard. */
   void beforeCommand(QueueKey key, QueueCommand command, long stableOffset) {
     markDiscardedOrExpired(key, queues.jobsRemovedBy(key, command, stableOffset));
   }
 
   void afterCancellation(QueueKey key, long offset) {
     ids.markJobLoss(partitionOf(key), offset, offset + 1, JobLoss.CANCELLED);
+  }
+
+  /** Marks the ids of the events in {@code [first, end)}, which are lost. */
+  void onEventLoss(PartitionId partition, long first, long end) {
+    ids.markJobLoss(partition, first, end, JobLoss.EVENT_LOST);
   }
 
   /** Marks the ids of the jobs in {@code [first, end)}, whose events are about to be deleted. */
@@ -64,8 +70,8 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
   }
 
   /**
-   * Returns the duplicates without those that replace a cancelled job. An event with the timestamp
-   * of the original is a retry, and replaces nothing.
+   * Returns the duplicates without those that replace a lost event or a cancelled job. An event
+   * with the timestamp of the original is a retry, and replaces no job.
    *
    * @param duplicates the original events, by index in {@code events}
    */
@@ -74,9 +80,11 @@ record JobIds(EventIdTracker ids, QueueTable queues) {
     Map<Integer, IdEntry> remaining = new HashMap<>();
     duplicates.forEach(
         (index, original) -> {
-          if (original.jobLoss() != JobLoss.CANCELLED
-              || original.timestampMs() == events.get(index).timestampMs()
-              || queues.isUnfinishedInAnyQueue(keyOf(partition), original.offset())) {
+          boolean replacesJob =
+              original.jobLoss() == JobLoss.CANCELLED
+                  && original.timestampMs() != events.get(index).timestampMs()
+                  && !queues.isUnfinishedInAnyQueue(keyOf(partition), original.offset());
+          if (!replacesJob && original.jobLoss() != JobLoss.EVENT_LOST) {
             remaining.put(index, original);
           }
         });

@@ -136,6 +136,18 @@ final class PartitionAppender {
         appended, duplicates, eventIds.windowMs(partition, entry.appendTimeMs()));
   }
 
+  /**
+   * Makes sure that no retry of the lost events at the offsets {@code [first, end)} is reported as
+   * a duplicate. A retry still does not bring back an event that had been deleted.
+   */
+  void forgetAppends(PartitionReplica replica, long first, long end) {
+    long firstRetained = Math.max(first, replica.startOffset());
+    if (firstRetained < end) {
+      state.jobIds().onEventLoss(replica.metadata().id(), firstRetained, end);
+      producers.forgetRecordsAt(replica, firstRetained, end);
+    }
+  }
+
   /** Appends a committed transaction's batch, which a limit can no longer reject. */
   CommandResult appendCommitted(Append append, Entry entry) throws IOException {
     return append(append, entry, /* isLimited= */ false);

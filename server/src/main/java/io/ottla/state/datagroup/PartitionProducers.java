@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -124,13 +125,18 @@ public final class PartitionProducers {
     return Optional.ofNullable(windows.get(producer)).map(window -> window.find(sequence));
   }
 
-  /** Validates a token that covers an entire transaction. Has no side effects. */
-  TransactionResult checkTransaction(SequenceDedupToken token) {
+  /**
+   * Validates a token that covers an entire transaction. Has no side effects.
+   *
+   * @param checkRetry returns the result for a retry, given the commit number of the original
+   */
+  TransactionResult checkTransaction(
+      SequenceDedupToken token, LongFunction<TransactionResult> checkRetry) {
     SequenceWindow window = windows.get(token.producer());
     SequenceProgress progress = window == null ? null : window.find(token.sequence());
     if (progress != null) {
       return progress.mark().equals(token.after())
-          ? TransactionResult.DUPLICATE
+          ? checkRetry.apply(progress.lastOffset())
           : TransactionResult.SEQUENCE_REUSED;
     }
     return window != null && window.isEvicted(token.sequence())
@@ -235,6 +241,18 @@ public final class PartitionProducers {
         window.keepLast(keepCount);
         usage.add(window.ownerId(), window.chargedBytes() - sizeBefore);
       }
+    }
+  }
+
+  /**
+   * Evicts the sequences that may have events at the offsets {@code [first, end)}, and the lower
+   * ones. Their retries are rejected afterwards.
+   */
+  synchronized void evictSequencesAt(long first, long end) {
+    for (SequenceWindow window : windows.values()) {
+      long sizeBefore = window.chargedBytes();
+      window.keepLast(window.countAboveSequencesAt(first, end));
+      usage.add(window.ownerId(), window.chargedBytes() - sizeBefore);
     }
   }
 

@@ -66,7 +66,9 @@ public final class IdWindow {
     NONE,
     CANCELLED,
     /** A request has discarded the job, or its event was deleted. */
-    DISCARDED_OR_EXPIRED;
+    DISCARDED_OR_EXPIRED,
+    /** The event was given up because its only copy was damaged, whether or not it had a job. */
+    EVENT_LOST;
 
     private static final List<JobLoss> BY_CODE = List.of(values());
   }
@@ -101,7 +103,7 @@ public final class IdWindow {
           in.getLong(position + 16),
           offsetAndLoss & ((1L << OFFSET_BITS) - 1),
           in.getLong(position + 32),
-          JobLoss.BY_CODE.get(Math.min(lossCode, JobLoss.BY_CODE.size() - 1)));
+          JobLoss.BY_CODE.get(lossCode));
     }
 
     private void writeTo(ByteBuffer out) {
@@ -209,10 +211,14 @@ public final class IdWindow {
     return low;
   }
 
-  /** Records what became of the jobs of the ids at the offsets {@code [first, end)}. */
+  /**
+   * Records what became of the jobs of the ids at the offsets {@code [first, end)}. The loss of an
+   * event changes nothing if its job had been removed before.
+   */
   public void markJobLoss(long first, long end, JobLoss loss) {
     for (int index = indexFrom(first); index < size && get(index).offset() < end; index++) {
-      if (get(index).jobLoss() != loss) {
+      JobLoss before = get(index).jobLoss();
+      if (before != loss && (loss != JobLoss.EVENT_LOST || before == JobLoss.NONE)) {
         int position = firstIndex + index;
         byte[] block = blocks.get(position / IDS_PER_BLOCK).clone();
         get(index)

@@ -8,6 +8,8 @@ import io.ottla.state.producer.SequenceCheckResult.OldDuplicate;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.Arrays;
+import java.util.Optional;
 
 /**
  * The sequence state of one idempotent Kafka producer in one partition. Immutable.
@@ -29,7 +31,7 @@ import java.io.IOException;
  * <p>The exception is a producer that continues after its topic was deleted and recreated, or after
  * its state was evicted between two transactions. It starts with its oldest unacknowledged batch;
  * see {@link DedupToken.OfBatch}. The invariant then holds from that batch onwards, and earlier
- * sequence numbers are never reported as duplicates.
+ * sequence numbers are never reported as duplicates. The same applies after a loss of records.
  */
 final class KafkaProducerState {
   /**
@@ -56,7 +58,7 @@ final class KafkaProducerState {
   private final short epoch;
   private final long lastUsedMs;
 
-  /** Whether the first batch of this epoch in the partition had sequence 0. */
+  /** Whether the partition has all records of this epoch from sequence 0 on. */
   private final boolean startsAtZero;
 
   /** One or more batches, oldest first. Never modified. */
@@ -144,6 +146,26 @@ final class KafkaProducerState {
         producerId, ownerId, epoch, startsAtZero, Math.max(lastUsedMs, nowMs), newBatches);
   }
 
+  /**
+   * Returns the state in which no record at the offsets {@code [first, end)} counts as appended, or
+   * empty if the last batch has such a record.
+   */
+  Optional<KafkaProducerState> withoutRecordsAt(long first, long end) {
+    int keptFrom = 0;
+    for (int i = 0; i < batches.length; i += LONGS_PER_BATCH) {
+      // The mask accounts for sequence numbers that wrap around within the batch.
+      int span = ((int) batches[i] - (int) (batches[i] >>> Integer.SIZE)) & Integer.MAX_VALUE;
+      long baseOffset = batches[i + 1];
+      if (baseOffset < end && first <= baseOffset + span) {
+        keptFrom = i + LONGS_PER_BATCH;
+      }
+    }
+    long[] kept = Arrays.copyOfRange(batches, keptFrom, batches.length);
+    return kept.length == 0
+        ? Optional.empty()
+        : Optional.of(new KafkaProducerState(producerId, ownerId, epoch, false, lastUsedMs, kept));
+  }
+
   private static void requireInOrder(boolean isInOrder, BatchSequence batch) {
     if (!isInOrder) {
       throw new IllegalStateException("batch was appended out of order: " + batch);
@@ -184,7 +206,7 @@ final class KafkaProducerState {
    * | UTF owner
    * }</pre>
    *
-   * The count is negated if the epoch did not start at sequence 0 in this partition.
+   * The count is negated unless the partition has all records of the epoch from sequence 0 on.
    */
   void writeTo(DataOutputStream out) throws IOException {
     out.writeShort(epoch);

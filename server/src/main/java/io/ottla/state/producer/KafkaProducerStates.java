@@ -166,6 +166,24 @@ public final class KafkaProducerStates {
     return expired.stream().map(KafkaProducerState::producerId).toList();
   }
 
+  /**
+   * Forgets that the records at the offsets {@code [first, end)} were appended. Removes the
+   * producers whose last batch has such a record, and returns their ids.
+   */
+  public synchronized List<Long> forgetRecordsAt(long first, long end) {
+    List<Long> removedIds = new ArrayList<>();
+    for (KafkaProducerState producer : List.copyOf(producers)) {
+      Optional<KafkaProducerState> rest = producer.withoutRecordsAt(first, end);
+      if (rest.isPresent()) {
+        producers.set(indexOf(producer.producerId()), rest.get());
+      } else {
+        remove(producer.producerId());
+        removedIds.add(producer.producerId());
+      }
+    }
+    return removedIds;
+  }
+
   /** Returns the last append time of each producer that {@link #expireIdle} could remove. */
   public LongStream lastUsedMs(Optional<Owner> owner, LongPredicate hasOpenTransaction) {
     return snapshot().producers().stream()

@@ -290,9 +290,7 @@ public final class SequenceWindow {
     if (sequence > lastSequence || isEvicted(sequence)) {
       return null;
     }
-    int index = blockIndexOf(sequence);
-    SequenceReader reader =
-        index < blocks.length ? blocks[index].reader() : new SequenceReader(tail, tailBytes);
+    SequenceReader reader = readerOf(blockIndexOf(sequence));
     while (reader.next() && reader.sequence() <= sequence) {
       if (reader.sequence() == sequence) {
         return reader.progress();
@@ -320,6 +318,28 @@ public final class SequenceWindow {
       evictLowest();
     }
     publishedCount = count;
+  }
+
+  /**
+   * Returns the number of sequences that are higher than all which may have events at the offsets
+   * {@code [first, end)}.
+   */
+  public int countAboveSequencesAt(long first, long end) {
+    int countAbove = 0;
+    for (int index = 0; index <= blocks.length; index++) {
+      SequenceReader reader = readerOf(index);
+      while (reader.next()) {
+        SequenceProgress progress = reader.progress();
+        boolean overlaps = progress.firstOffset() < end && first <= progress.lastOffset();
+        countAbove = overlaps ? 0 : countAbove + 1;
+      }
+    }
+    return Math.min(countAbove, count);
+  }
+
+  /** Returns a reader of a block, or of the tail if the index is the number of blocks. */
+  private SequenceReader readerOf(int index) {
+    return index < blocks.length ? blocks[index].reader() : new SequenceReader(tail, tailBytes);
   }
 
   /** Evicts all but the highest {@code keepCount} sequences. */

@@ -6,8 +6,9 @@ import java.io.IOException;
 
 /**
  * Removes the unfinished jobs and dead letters at the offsets {@code [first, end)} from all queues
- * of a partition, because their events are lost, and counts them as expired. Its key has the source
- * id 0. Applying it twice is harmless. Kind 10. Immutable.
+ * of a partition, because their events are lost, and counts them as expired. The partition no
+ * longer takes a retry of those events for a duplicate. Its key has the source id 0. Applying it
+ * twice is harmless. Kind 10. Immutable.
  *
  * @param timeMs when the loss occurs, in epoch milliseconds, if that is after the entry's append
  *     time, as in a restore; otherwise 0

@@ -26,6 +26,8 @@ public enum TransactionResult {
   SEQUENCE_TOO_OLD,
   /** The idempotency key was already used by a different transaction. */
   KEY_REUSED,
+  /** The command is a retry, and a restore or recovery may have lost events of the original. */
+  EVENTS_LOST,
 
   /** The cursor covers no events, or events whose offsets are already committed. */
   STALE_CURSOR,

@@ -54,7 +54,8 @@ public sealed interface TransactionStep {
 
   /**
    * Aborts the transaction with the given number, if it is still open. The producer may recover
-   * only if the transaction timed out (KIP-588); otherwise it is fenced.
+   * only if the transaction timed out (KIP-588); otherwise it is fenced, and the step never needs a
+   * new producer id.
    */
   @JsonTypeName("force_abort")
   record ForceAbort(

@@ -129,13 +129,21 @@ public final class TransactionTable {
       case ForceAbort abort
           when !id.hasOpenTransaction() || id.transactionNumber() != abort.transactionNumber() ->
           NOT_OPEN;
-      case ForceAbort abort ->
+      case ForceAbort abort when abort.timedOut() ->
           bumpEpoch(
               id.withPhase(TransactionPhase.ABORTED, nowMs),
-              Optional.of(id.producer()).filter(_ -> abort.timedOut()),
+              Optional.of(id.producer()),
               id.timeoutMs(),
               newProducerId);
+      case ForceAbort _ -> fenceProducer(id.withPhase(TransactionPhase.ABORTED, nowMs));
     };
+  }
+
+  /** Needs no new producer id, because no client receives an epoch above {@link #MAX_EPOCH}. */
+  private TransactionResult fenceProducer(TransactionalId id) {
+    short epoch = (short) Math.min(id.producer().epoch() + 1, Short.MAX_VALUE);
+    var fenced = new ProducerKey(id.producer().producerId(), epoch);
+    return put(id.withProducer(fenced, Optional.empty(), id.timeoutMs()));
   }
 
   private TransactionResult endTransaction(
@@ -233,6 +241,19 @@ public final class TransactionTable {
   /** Returns the transactional ids that have an open transaction. */
   public synchronized List<TransactionalId> withOpenTransaction() {
     return List.copyOf(idsWithOpenTransaction.values());
+  }
+
+  /**
+   * Forgets that the last transactions of the ids have committed, so that a repeated commit fails.
+   * Their producers can begin new transactions.
+   */
+  public synchronized void forgetCommits() {
+    for (TransactionalId id : all()) {
+      if (id.phase() == TransactionPhase.COMMITTED) {
+        remove(id);
+        add(id.withPhase(TransactionPhase.EMPTY, id.phaseStartMs()));
+      }
+    }
   }
 
   /** Deletes the matching ids. Returns {@code UNKNOWN_ID} if there are none. */

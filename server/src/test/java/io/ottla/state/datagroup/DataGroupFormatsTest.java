@@ -46,7 +46,9 @@ import io.ottla.state.queue.RestoreState;
 import io.ottla.state.queue.RetryPolicy;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
+import io.ottla.state.transaction.EventLoss;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.state.transaction.Rollback;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
@@ -343,6 +345,10 @@ class DataGroupFormatsTest {
         OfTransaction.of(new AcknowledgeParts(2, partSequence)),
         OfTransaction.of(new TransactionCommand.RequestConfirmation("t", 1, 2)),
         OfTransaction.of(new TransactionCommand.ConfirmOpen(8, 1)),
+        OfTransaction.of(
+            new TransactionCommand.RecordLosses(
+                List.of("orders"), List.of(EventLoss.completeIn("orders", 1)))),
+        OfTransaction.of(new TransactionCommand.RecordRollbacks(List.of(new Rollback(5, 10_001)))),
         OfTransaction.of(new DeleteIds("", true, 1)));
   }
 

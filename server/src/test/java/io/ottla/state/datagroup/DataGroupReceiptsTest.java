@@ -14,6 +14,7 @@ import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.CommitReceipt.ReceiptType;
+import io.ottla.state.transaction.TransactionResult;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -36,9 +37,9 @@ class DataGroupReceiptsTest {
   void keysBelongToTheirOwner() {
     receipts.add(key(1, 5), START_MS, LIMITS);
 
-    assertThat(receipts.check(key(1, 5))).isEqualTo(DUPLICATE);
-    assertThat(receipts.check(key(2, 5))).isEqualTo(DONE);
-    assertThat(receipts.check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, -1, MIN_WINDOW_MS)))
+    assertThat(check(key(1, 5))).isEqualTo(DUPLICATE);
+    assertThat(check(key(2, 5))).isEqualTo(DONE);
+    assertThat(check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, -1, MIN_WINDOW_MS)))
         .isEqualTo(KEY_REUSED);
   }
 
@@ -52,7 +53,7 @@ class DataGroupReceiptsTest {
           new CommitReceipt(owner(1), ReceiptType.INPUT, id, id, 0), START_MS + id, LIMITS);
     }
 
-    assertThat(receipts.check(key(1, 1))).isEqualTo(DUPLICATE);
+    assertThat(check(key(1, 1))).isEqualTo(DUPLICATE);
     assertThat(receipts.keyWindowMs(owner(1), START_MS + 1000)).isEqualTo(IdWindow.MAX_AGE_MS);
     assertThat(receipts.keyWindowMs(owner(2), START_MS + 1000)).isBetween(20L, 200L);
   }
@@ -86,7 +87,7 @@ class DataGroupReceiptsTest {
         long ageMs = nowMs - entry.getValue();
         if (ageMs <= entry.getKey().minWindowMs()
             || ageMs < receipts.keyWindowMs(entry.getKey().owner(), nowMs)) {
-          assertThat(receipts.check(entry.getKey())).isEqualTo(DUPLICATE);
+          assertThat(check(entry.getKey())).isEqualTo(DUPLICATE);
         }
       }
     }
@@ -101,7 +102,7 @@ class DataGroupReceiptsTest {
     receipts.enforceLimit(LIMIT_BYTES / 2, START_MS + MIN_WINDOW_MS);
 
     assertThat(count).isBetween(100, 200);
-    assertThat(receipts.check(key(1, 1))).isEqualTo(DUPLICATE);
+    assertThat(check(key(1, 1))).isEqualTo(DUPLICATE);
     assertThat(fits(new CommitReceipt(owner(1), ReceiptType.INPUT, 1, 1, 0), START_MS)).isTrue();
     assertThat(fits(key(1, 0), START_MS + MIN_WINDOW_MS)).isFalse();
     assertThat(fits(key(1, 0), START_MS + MIN_WINDOW_MS + 1)).isTrue();
@@ -117,7 +118,7 @@ class DataGroupReceiptsTest {
     assertThat(otherLongCount).isZero();
     assertThat(defaultCount).isGreaterThanOrEqualTo(longCount);
     assertThat(usedBytes()).isLessThanOrEqualTo(LIMIT_BYTES);
-    assertThat(receipts.check(key(1, 1_000))).isEqualTo(DUPLICATE);
+    assertThat(check(key(1, 1_000))).isEqualTo(DUPLICATE);
   }
 
   @Test
@@ -136,7 +137,7 @@ class DataGroupReceiptsTest {
   void keyIsRecognizedAfterTheMinimumWindowOfItsTopicHasChanged() {
     receipts.add(key(1, 5), START_MS, LIMITS);
 
-    assertThat(receipts.check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, 5, 60_000)))
+    assertThat(check(new CommitReceipt(owner(1), ReceiptType.KEY, 5, 5, 60_000)))
         .isEqualTo(DUPLICATE);
   }
 
@@ -168,6 +169,10 @@ class DataGroupReceiptsTest {
 
   private static CommitReceipt key(int owner, long id) {
     return new CommitReceipt(owner(owner), ReceiptType.KEY, id, id, MIN_WINDOW_MS);
+  }
+
+  private TransactionResult check(CommitReceipt receipt) {
+    return receipts.check(receipt, List.of("t"));
   }
 
   private static Owner owner(int number) {

@@ -356,23 +356,43 @@ class DataGroupTransactionsTest {
     assertThat(readCommitted(5)).hasSize(4);
   }
 
-  @Test
-  void assignsNewProducerIdWhenEpochIsExhausted() {
+  private static TransactionTable tableWithOpenTransaction(ProducerKey producer) {
     TransactionTable table =
         new TransactionTable(new TransactionUsage(), () -> StateLimits.UNLIMITED);
-    var lastEpoch = new ProducerKey(7, (short) 32_766);
     table.restore(
         List.of(
             new TransactionalId(
                 "t",
                 Owner.ANONYMOUS,
-                lastEpoch,
+                producer,
                 Optional.empty(),
                 1000,
                 1,
                 TransactionPhase.OPEN,
                 new TreeSet<>(),
                 0)));
+    return table;
+  }
+
+  @Test
+  void fencingNeedsNoNewProducerIdWhenEpochIsExhausted() {
+    var lastEpoch = new ProducerKey(7, (short) 32_766);
+    TransactionTable table = tableWithOpenTransaction(lastEpoch);
+
+    assertThat(
+            Stream.of(
+                    new TransactionStep.ForceAbort(1, false),
+                    new EndTxn(lastEpoch, true, true),
+                    new InitProducer(Owner.ANONYMOUS, Optional.empty(), 1000))
+                .map(step -> table.apply(new ApplyStep("t", step, OptionalLong.empty()), 1)))
+        .containsExactly(
+            TransactionResult.DONE, TransactionResult.FENCED, TransactionResult.NEEDS_PRODUCER_ID);
+  }
+
+  @Test
+  void assignsNewProducerIdWhenEpochIsExhausted() {
+    var lastEpoch = new ProducerKey(7, (short) 32_766);
+    TransactionTable table = tableWithOpenTransaction(lastEpoch);
     assertThat(
             Stream.of(OptionalLong.empty(), OptionalLong.of(8), OptionalLong.of(9))
                 .map(

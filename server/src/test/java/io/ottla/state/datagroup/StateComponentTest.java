@@ -99,7 +99,7 @@ class StateComponentTest {
               List.of(
                   DataCommand.OfTransaction.of(
                       new CommitTransaction(
-                          Optional.empty(), List.of(), List.of(receipt(partition)))));
+                          Optional.empty(), List.of(), List.of(receipt(partition)), List.of())));
           case LIMITS ->
               List.of(
                   new DataCommand.SetLimits(
@@ -119,7 +119,7 @@ class StateComponentTest {
               .flatMap(group -> group.offset(new TopicPartition(TOPIC, partition)))
               .isPresent();
       case DataGroupReceipts receipts ->
-          receipts.check(receipt(partition)) == TransactionResult.DUPLICATE;
+          receipts.check(receipt(partition), List.of()) == TransactionResult.DUPLICATE;
       case AppendFences fences -> fences.isFenced(new PartitionId(TOPIC, partition), 0);
       case PartitionCountFences fences -> fences.get(new PartitionId(TOPIC, partition)) == 3;
       case CompactionHistories histories ->

@@ -206,7 +206,9 @@ class TransactionLimitsTest {
           new CommitReceipt(OTHER, CommitReceipt.ReceiptType.INPUT, checksum, checksum, 0);
       results.add(
           resultOf(
-              apply(new CommitTransaction(Optional.empty(), List.of(part), List.of(receipt)))));
+              apply(
+                  new CommitTransaction(
+                      Optional.empty(), List.of(part), List.of(receipt), List.of()))));
     }
 
     assertThat(results)
@@ -272,7 +274,7 @@ class TransactionLimitsTest {
     commitWithNewIds(20);
     for (int key = 1; key <= 20; key++) {
       var receipt = new CommitReceipt(GREEDY, CommitReceipt.ReceiptType.KEY, key, key, 0);
-      apply(new CommitTransaction(Optional.empty(), List.of(), List.of(receipt)));
+      apply(new CommitTransaction(Optional.empty(), List.of(), List.of(receipt), List.of()));
     }
 
     limit(kind, 2_000);

@@ -218,7 +218,7 @@ public final class BrokerDirectories {
     }
   }
 
-  /** Returns the state of the last unclean recovery of the metadata. */
+  /** Returns the state of the unclean recoveries. */
   public ClusterFile.RecoveryState recoveryState() {
     return current().lastRecovery();
   }
@@ -233,7 +233,8 @@ public final class BrokerDirectories {
     lock.lock();
     try {
       if (!closed) {
-        files.setRecoveryState(new ClusterFile.RecoveryState(false, skippedTo));
+        files.setRecoveryState(
+            new ClusterFile.RecoveryState(false, skippedTo, recoveryState().rollbacks()));
       }
     } finally {
       lock.unlock();

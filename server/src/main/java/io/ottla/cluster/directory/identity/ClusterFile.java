@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
+import io.ottla.state.transaction.Rollback;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param brokers one entry per broker, with broker k at index k - 1
  * @param kafkaPort the first Kafka listener port, or one of the special values in {@link
  *     KafkaPorts}
- * @param recoveryState the state of the last unclean recovery of the metadata, or empty if there
- *     was none
+ * @param recoveryState the state of the unclean recoveries, or empty if there was none
  */
 public record ClusterFile(
     @JsonProperty("version") int version,
@@ -33,14 +33,18 @@ public record ClusterFile(
     @JsonProperty("kafka_port") int kafkaPort,
     @JsonProperty("recovery_state") Optional<RecoveryState> recoveryState) {
   /**
-   * The state of unclean recoveries that may have rolled back the metadata. It is stored outside
-   * the metadata, because the next recovery could lose any metadata entry.
+   * The state of unclean recoveries. It is stored outside the metadata, because the next recovery
+   * could lose any metadata entry.
    *
-   * @param isPending whether the last recovery still has to be completed by a server start
+   * @param isPending whether the last recovery of the metadata still has to be completed by a
+   *     server start
    * @param skippedTo the value to which the last completed recovery advanced the id counter
+   * @param rollbacks the recoveries of all groups. Their ids are times in epoch milliseconds
    */
   public record RecoveryState(
-      @JsonProperty("is_pending") boolean isPending, @JsonProperty("skipped_to") long skippedTo) {}
+      @JsonProperty("is_pending") boolean isPending,
+      @JsonProperty("skipped_to") long skippedTo,
+      @JsonProperty("rollbacks") List<Rollback> rollbacks) {}
 
   /**
    * The state of a broker's assignment to this node, as indexes in the controller quorum's log.
@@ -197,7 +201,7 @@ public record ClusterFile(
   }
 
   RecoveryState lastRecovery() {
-    return recoveryState.orElse(new RecoveryState(false, 0));
+    return recoveryState.orElse(new RecoveryState(false, 0, List.of()));
   }
 
   ClusterFile withRecoveryState(RecoveryState newState) {

@@ -2,12 +2,15 @@ package io.ottla.cluster.directory.identity;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories.Storage;
 import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
+import io.ottla.cluster.directory.identity.ClusterFile.RecoveryState;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.state.transaction.Rollback;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Offline operator tool that reports the state of a stopped cluster's broker directories, and
@@ -164,13 +167,27 @@ public final class DirectoryAdoption {
   }
 
   /**
-   * Durably records that the metadata is about to be rolled back. The next startup then reconciles
-   * it with the data groups before serving requests.
+   * Durably records that groups are about to be rolled back. If one is the metadata group, the next
+   * startup reconciles it with the data groups before serving requests.
+   *
+   * @param nowMs the time in epoch milliseconds
    */
-  public void beginRecovery() throws IOException {
-    var pending = new ClusterFile.RecoveryState(true, current.lastRecovery().skippedTo());
-    current = current.withRecoveryState(pending).nextRevision(current.state(), current.brokers());
-    clusterFiles.write(current);
+  public void beginRecovery(List<GroupSpec> rolledBack, long nowMs) throws IOException {
+    RecoveryState before = current.lastRecovery();
+    boolean includesMetadata =
+        rolledBack.stream().anyMatch(group -> group.number() == GroupSpec.METADATA_GROUP);
+    List<Rollback> rollbacks =
+        Stream.concat(
+                before.rollbacks().stream(),
+                rolledBack.stream().map(group -> new Rollback(group.number(), nowMs)))
+            .distinct()
+            .toList();
+    var after =
+        new RecoveryState(before.isPending() || includesMetadata, before.skippedTo(), rollbacks);
+    if (!after.equals(before)) {
+      current = current.withRecoveryState(after).nextRevision(current.state(), current.brokers());
+      clusterFiles.write(current);
+    }
   }
 
   /** Returns the current content of {@code cluster.json}. */

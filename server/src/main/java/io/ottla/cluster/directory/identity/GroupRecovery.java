@@ -212,9 +212,7 @@ public final class GroupRecovery {
   }
 
   private RecoveryFile begin(int sourceBroker) throws IOException {
-    if (spec.number() == METADATA_GROUP) {
-      adoption.beginRecovery();
-    }
+    adoption.beginRecovery(List.of(spec), storage.clock().millis());
     for (int member : spec.memberBrokerIds()) {
       if (inspector.inspect(cluster, member) instanceof DirectoryStatus.Missing) {
         adoption.recreate(member);

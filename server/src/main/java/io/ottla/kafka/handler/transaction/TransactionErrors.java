@@ -81,6 +81,7 @@ public final class TransactionErrors {
           SEQUENCE_REUSED,
           SEQUENCE_TOO_OLD,
           KEY_REUSED,
+          EVENTS_LOST,
           STALE_CURSOR,
           LEASE_LOST,
           ALREADY_COMMITTED ->

@@ -138,6 +138,7 @@ final class RestoreJob {
         writer.requireInProgress(topic.id());
       }
       long groups = offsets.finish();
+      new TransactionLosses(cluster, backup, plan).announce();
       fence.raise(cluster, groupsOfReusedNames(plan));
       if (!plan.topics().isEmpty()) {
         publish(finishCommand(plan));

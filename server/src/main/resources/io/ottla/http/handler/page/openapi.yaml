@@ -1539,7 +1539,7 @@ paths:
             - `unknown_producer`: register it with `POST /producer`.
             - `producer_expired`: the producer was inactive for 7 days, or for six minutes while its owner was at a limit. Register a new one.
             - `sequence_reused`: this sequence was already used for different events.
-            - `sequence_too_old`: the sequence is outside the deduplication window, so the outcome of the original request is unknown.
+            - `sequence_too_old`: the sequence is outside the deduplication window, or events were lost since. Look for its events.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
@@ -2471,12 +2471,14 @@ paths:
           description: |
             - `stale_cursor`: the input is empty, deleted, or at least partly committed. Continue with a new consumer.
             - `lease_lost`: the worker no longer holds the lease. Take the next events.
+            - `events_lost`: the transaction had committed, but a restore or recovery may have lost some or all of its events. Look for
+              them, and publish the missing ones with a new key or sequence.
             - `not_assigned`, `group_protocol`: as for `POST /offset`.
             - `producer_expired`, `sequence_reused`, `sequence_too_old`: as for `POST /events`.
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [group_protocol, lease_lost, not_assigned, producer_expired, sequence_reused, sequence_too_old, stale_cursor]
+              x-codes: [events_lost, group_protocol, lease_lost, not_assigned, producer_expired, sequence_reused, sequence_too_old, stale_cursor]
         '413':
           description: '`batch_too_large`, `body_too_large`, `record_too_large`'
           content:

@@ -12,6 +12,7 @@ import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;
+import io.ottla.state.transaction.Rollback;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -86,7 +87,7 @@ class IdentityFormatsTest {
             Precedence.FIRST),
         List.of(new BrokerEntry(1, id(4), 8, false, "/data", Optional.empty())),
         9092,
-        Optional.of(new ClusterFile.RecoveryState(true, 1_000)));
+        Optional.of(new ClusterFile.RecoveryState(true, 1_000, List.of(new Rollback(2, 5_000)))));
   }
 
   private void add(String name, Record file) {
