@@ -5,6 +5,7 @@ import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.metadata.BackupPeriod;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
@@ -13,14 +14,19 @@ import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.CommitHistory;
+import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,11 +43,17 @@ import java.util.stream.IntStream;
  */
 public final class ReplayedCluster implements LogBounds, AutoCloseable {
   private static final int DELIVERY_BYTES = 1 << 20;
+  private static final int READ_BYTES = 1 << 20;
 
   private final Replay replay;
   private final RestorePointSummary summary;
 
-  private ReplayedCluster(Replay replay, RestorePointSummary summary) {
+  /** The Kafka transactions that were open at the restore point, and are now aborted. */
+  private final List<OpenTransaction> undecided;
+
+  private ReplayedCluster(
+      Replay replay, RestorePointSummary summary, List<OpenTransaction> undecided) {
+    this.undecided = undecided;
     this.replay = replay;
     this.summary = summary;
   }
@@ -74,10 +86,16 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
               .collect(Collectors.toSet()),
           scope,
           progress);
+      deliverOutboxes(replay);
+      List<OpenTransaction> undecided =
+          replay.dataGroupNumbers().stream()
+              .map(group -> replay.dataGroup(group).transactions().openTransactions())
+              .flatMap(open -> open.all().stream())
+              .toList();
       replay.fenceTransactionalIds();
       deliverOutboxes(replay);
       abortOrphanedTransactions(replay);
-      return new ReplayedCluster(replay, backup.summary().withLost(scope.lost()));
+      return new ReplayedCluster(replay, backup.summary().withLost(scope.lost()), undecided);
     } catch (IOException | RuntimeException e) {
       replay.close();
       throw e;
@@ -124,6 +142,19 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
     return replay.metadata().view();
   }
 
+  /**
+   * Returns whether a later state of the cluster descends from this restore point. It does not if a
+   * restore of the cluster has returned to an earlier one.
+   */
+  public boolean precedes(ClusterView later) {
+    List<BackupPeriod> own = view().identity().orElseThrow().backupPeriods();
+    List<BackupPeriod> other = later.identity().orElseThrow().backupPeriods();
+    return other.equals(own)
+        || (other.size() > own.size()
+            && other.subList(0, own.size()).equals(own)
+            && replay.guardedTimeMs() <= other.get(own.size()).fromMs());
+  }
+
   Replay replay() {
     return replay;
   }
@@ -165,8 +196,53 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
    */
   public ByteBuffer readCommitted(Topic topic, int partition, long offset, int maxBytes)
       throws IOException {
-    PartitionRead read =
-        groupOf(topic, partition).reader().read(topic.id(), partition, offset, maxBytes);
+    return read(groupOf(topic, partition).reader(), topic, partition, offset, maxBytes);
+  }
+
+  /**
+   * Counts a topic's events in the Kafka transactions that were open at the restore point. They are
+   * aborted here, but their producers may have committed them later.
+   */
+  public long countUndecided(Topic topic) throws IOException {
+    long count = 0;
+    for (int partition = 0; partition < topic.partitions(); partition++) {
+      Map<Long, Long> firstOffsets = new HashMap<>();
+      for (OpenTransaction transaction : undecided) {
+        for (FirstWrite write : transaction.writes()) {
+          if (write.topicId().equals(topic.id()) && write.partition() == partition) {
+            firstOffsets.put(transaction.producer().producerId(), write.offset());
+          }
+        }
+      }
+      count += firstOffsets.isEmpty() ? 0 : countTransactional(topic, partition, firstOffsets);
+    }
+    return count;
+  }
+
+  /** Counts the transactional events from the first offset of each producer id on. */
+  private long countTransactional(Topic topic, int partition, Map<Long, Long> firstOffsets)
+      throws IOException {
+    PartitionReader reader = groupOf(topic, partition).uncommittedReader();
+    long endOffset = offsetRanges(topic).get(partition).endOffset();
+    long offset = Collections.min(firstOffsets.values());
+    long count = 0;
+    while (offset < endOffset) {
+      for (RecordBatch batch :
+          RecordBatches.iterate(read(reader, topic, partition, offset, READ_BYTES))) {
+        if (batch.isTransactional()
+            && batch.baseOffset() >= firstOffsets.getOrDefault(batch.producerId(), endOffset)) {
+          count += batch.recordCount();
+        }
+        offset = batch.nextOffset();
+      }
+    }
+    return count;
+  }
+
+  private static ByteBuffer read(
+      PartitionReader reader, Topic topic, int partition, long offset, int maxBytes)
+      throws IOException {
+    PartitionRead read = reader.read(topic.id(), partition, offset, maxBytes);
     if (read instanceof PartitionRead.Batches(ByteBuffer bytes, _) && bytes.hasRemaining()) {
       return bytes;
     }

@@ -238,6 +238,18 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     return metadata.stateMachine().view();
   }
 
+  /**
+   * Reads the metadata at the newest restore point. Returns empty if that is damaged, because an
+   * earlier restore point is the way out of such damage, and must not depend on it.
+   */
+  public Optional<ClusterView> readNewestMetadata() throws IOException {
+    try {
+      return Optional.of(useOther(newest.number(), SelectedBackup::readMetadata));
+    } catch (DamagedArchiveException e) {
+      return Optional.empty();
+    }
+  }
+
   /** Runs an operation on any restore point of this backup. */
   <T> T useOther(long number, Operation<T> operation) throws IOException {
     if (number == chain.restorePoint().number()) {
@@ -306,12 +318,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
   private Set<String> knownDamage() throws IOException {
     List<DamagedObject> known = new ArrayList<>(readMetadata().backupDamage().objects());
     if (newest.number() != chain.restorePoint().number()) {
-      try {
-        known.addAll(
-            useOther(newest.number(), SelectedBackup::readMetadata).backupDamage().objects());
-      } catch (DamagedArchiveException e) {
-        // An earlier restore point is the way out of that damage, and must not depend on it.
-      }
+      readNewestMetadata().ifPresent(view -> known.addAll(view.backupDamage().objects()));
     }
     return known.stream().map(DamagedObject::key).collect(Collectors.toSet());
   }

@@ -227,10 +227,28 @@ public final class QueueLosses {
     return counts;
   }
 
+  /**
+   * Like {@link #countBySource}, but fails with a retriable error if a partition is unavailable.
+   */
+  public ServiceResult<Map<Long, Long>> countAllBySource() {
+    List<Count> counts = countAll();
+    for (Count count : counts) {
+      if (count.jobs() instanceof ServiceResult.Rejected<?>(ServiceError error)
+          && stillExists(count.partition())) {
+        return ServiceResult.rejected(error);
+      }
+    }
+    return ServiceResult.ok(sumBySource(counts));
+  }
+
   /** Counts the jobs in the available partitions, by the id of each source that has any. */
   public Map<Long, Long> countBySource() {
+    return sumBySource(countAll());
+  }
+
+  private static Map<Long, Long> sumBySource(List<Count> counts) {
     Map<Long, Long> bySource = new HashMap<>();
-    for (Count count : countAll()) {
+    for (Count count : counts) {
       long jobs = count.jobs().toOptional().orElse(JobCount.NONE).total();
       if (jobs > 0) {
         bySource.merge(count.partition().key().sourceId(), jobs, Long::sum);

@@ -327,7 +327,7 @@ public final class PublishAndCommit {
     boolean isReadable = coordinator.deliverOutbox(participants, deadlineNanos);
     if (isDuplicate && isReadable) {
       isReadable =
-          AncestorOutboxes.of(prepared.cluster(), coordinator.group().number())
+          Outboxes.ofAncestors(prepared.cluster(), coordinator.group().number())
               .awaitDelivery(prepared.cluster().clock().millis(), deadlineNanos);
     }
     if (!isDuplicate) {
@@ -396,7 +396,7 @@ public final class PublishAndCommit {
           ServiceResult.rejected(
               ServiceError.of(
                       ErrorCode.NO_LEADER,
-                      "the transaction cannot be committed right now: a backup is starting, or"
+                      "the transaction cannot be committed right now: a topic is being deleted, or"
                           + " the queue's partition is being moved")
                   .retrySoon());
       case KEY_REUSED ->

@@ -2,56 +2,68 @@ package io.ottla.state.datagroup;
 
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.replication.api.Entry;
+import io.ottla.state.datagroup.DataCommand.FenceAppends;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.producer.CorruptEntryException;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Comparator;
-import java.util.Map;
+import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
 /**
- * The partitions that reject appends because their topic is about to be deleted. A fence ends by
- * itself, in case the node that has set it fails. Used only by the apply thread.
+ * The topics that reject appends because they are about to be deleted. A fence ends by itself, in
+ * case the node that has set it fails. Modified only by the apply thread; any thread may read it.
  *
- * <p>Invariant: jobs that are counted after a partition was fenced include every acknowledged
- * append. Only the events of an HTTP transaction pass the fence, because they are already
- * committed.
+ * <p>Invariant: once all data groups have fenced a topic and delivered their outboxes, its end
+ * offsets cover every acknowledged event. The events of a committed HTTP transaction pass the fence
+ * of their partition, so its coordinator applies the fence to the commit.
  *
  * <pre>{@code
- * (long topicId msb, lsb | int partition | long fencedAtMs) for each fenced partition
+ * (long topicId msb, lsb | long fencedAtMs) for each fenced topic
  * }</pre>
  */
 final class AppendFences implements StateComponent {
-  /** How long a fence lasts. This is twice the time limit for the deletion of a topic. */
-  static final long DURATION_MS = 60_000;
+  private static final int FENCE_BYTES = 3 * Long.BYTES;
 
-  private static final int FENCE_BYTES = 3 * Long.BYTES + Integer.BYTES;
+  /** The append time of the entry that has set each fence, by topic id. */
+  private final SortedMap<UUID, Long> fencedAtMs = new ConcurrentSkipListMap<>();
 
-  /** The append time of the entry that has set each fence. */
-  private final SortedMap<PartitionId, Long> fencedAtMs =
-      new TreeMap<>(
-          Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
-
-  /** Returns whether a partition rejects the appends of an entry with the given append time. */
-  boolean isFenced(PartitionId partition, long nowMs) {
-    Long sinceMs = fencedAtMs.get(partition);
-    return sinceMs != null && Math.abs(nowMs - sinceMs) < DURATION_MS;
+  /** Returns whether a topic rejects the appends of an entry with the given append time. */
+  boolean isFenced(UUID topicId, long nowMs) {
+    Long sinceMs = fencedAtMs.get(topicId);
+    return sinceMs != null && Math.abs(nowMs - sinceMs) < FenceAppends.DURATION_MS;
   }
 
-  CommandResult apply(DataCommand.FenceAppends command, PartitionTable partitions, Entry entry) {
-    PartitionId id = new PartitionId(command.topicId(), command.partition());
-    if (!partitions.contains(id)) {
-      return CommandResult.NO_SUCH_PARTITION;
+  /** Returns whether a transaction appends to a fenced topic. */
+  boolean isAnyFenced(List<TransactionPart> parts, long nowMs) {
+    return !fencedAtMs.isEmpty() && parts.stream().anyMatch(part -> isFenced(part, nowMs));
+  }
+
+  private boolean isFenced(TransactionPart part, long nowMs) {
+    try {
+      return DataEntryCodec.decode(part.commands()).stream()
+          .anyMatch(
+              command ->
+                  command instanceof DataCommand.Append append
+                      && isFenced(append.topicId(), nowMs));
+    } catch (CorruptEntryException e) {
+      return false; // The group that applies the part reports this.
     }
+  }
+
+  /** Also removes the fences that have ended. */
+  CommandResult apply(FenceAppends command, Entry entry) {
+    fencedAtMs.keySet().removeIf(topicId -> !isFenced(topicId, entry.appendTimeMs()));
     if (command.isFenced()) {
-      fencedAtMs.put(id, entry.appendTimeMs());
+      fencedAtMs.put(command.topicId(), entry.appendTimeMs());
     } else {
-      fencedAtMs.remove(id);
+      fencedAtMs.remove(command.topicId());
     }
     return CommandResult.DONE;
   }
@@ -63,17 +75,13 @@ final class AppendFences implements StateComponent {
 
   @Override
   public Supplier<byte[]> capture() {
-    byte[] section = toBytes(fencedAtMs);
+    byte[] section = toBytes();
     return () -> section;
   }
 
-  private static byte[] toBytes(Map<PartitionId, Long> fences) {
-    ByteBuffer out = ByteBuffer.allocate(fences.size() * FENCE_BYTES);
-    fences.forEach(
-        (id, timeMs) -> {
-          DataEntryCodec.writePartitionId(id.topicId(), id.partition(), out);
-          out.putLong(timeMs);
-        });
+  private byte[] toBytes() {
+    ByteBuffer out = ByteBuffer.allocate(fencedAtMs.size() * FENCE_BYTES);
+    fencedAtMs.forEach((id, timeMs) -> DataEntryCodec.writeTopicId(id, out).putLong(timeMs));
     return out.array();
   }
 
@@ -85,22 +93,18 @@ final class AppendFences implements StateComponent {
     ByteBuffer in = ByteBuffer.wrap(section);
     HeapLimit.charge((long) section.length / FENCE_BYTES * HeapLimit.MAP_ENTRY_BYTES);
     while (in.hasRemaining()) {
-      fencedAtMs.put(
-          new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt()), in.getLong());
+      fencedAtMs.put(new UUID(in.getLong(), in.getLong()), in.getLong());
     }
   }
 
   @Override
   public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
-    Map<PartitionId, Long> ofChild = new TreeMap<>(fencedAtMs);
-    ofChild.keySet().retainAll(moved);
-    fencedAtMs.keySet().removeAll(moved);
-    return toBytes(ofChild);
+    return toBytes();
   }
 
   @Override
   public void dropPartition(PartitionId partition) {
-    fencedAtMs.remove(partition);
+    // A node that has yet to learn of the deletion may still propose a transaction.
   }
 
   @Override
@@ -110,7 +114,7 @@ final class AppendFences implements StateComponent {
 
   @Override
   public void reportUsage(UsageReport report) {
-    // The limit on partitions bounds this component.
+    // This component has only the deletions of one minute.
   }
 
   long heapBytes() {

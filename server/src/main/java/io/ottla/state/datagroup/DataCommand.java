@@ -117,10 +117,13 @@ public sealed interface DataCommand {
       implements OfPartition {}
 
   /**
-   * Makes the partition reject appends for a limited time, or accept them again. This lets the jobs
-   * of a topic be counted before it is deleted.
+   * Makes the group reject the appends and HTTP transactions that write to a topic, or accept them
+   * again. This lets the topic's events and jobs be counted and backed up before it is deleted.
    */
-  record FenceAppends(UUID topicId, int partition, boolean isFenced) implements OfPartition {}
+  record FenceAppends(UUID topicId, boolean isFenced) implements DataCommand {
+    /** How long a fence lasts. This is twice the time limit for the deletion of a topic. */
+    public static final long DURATION_MS = 60_000;
+  }
 
   /** Changes the configuration of the partition. */
   record AlterPartition(UUID topicId, int partition, PartitionConfig config)

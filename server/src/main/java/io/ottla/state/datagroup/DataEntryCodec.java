@@ -80,7 +80,6 @@ import java.util.UUID;
  * 22 prepare erasure  long offset
  * 23 erase prefix     long offset | byte Kafka compression id
  * 25 complete compaction  long endOffset | long timeMs | long firstTombstoneOffset
- * 26 fence appends    byte isFenced
  * 30 log attempt      long sourceId | LoggedAttempt
  * 40 offload          long baseOffset | text key | long sizeBytes | text sha256 | long logBytes
  * 41 recall           long baseOffset | long nextOffset | long positionBytes | batches
@@ -96,6 +95,7 @@ import java.util.UUID;
  * 18 set limits               StateLimits
  * 19 digest state             long checkId
  * 24 padding                  zeros
+ * 26 fence appends            long topicId msb, lsb | byte isFenced
  *
  * token: a type byte, followed by
  *  0 no token         nothing
@@ -195,6 +195,7 @@ public final class DataEntryCodec {
                   .sum();
       case DropSplitCheckpoints _ -> Integer.BYTES;
       case DigestState _ -> Long.BYTES;
+      case FenceAppends _ -> 2 * Long.BYTES + 1;
       case Padding padding -> padding.sizeBytes();
       case SetLimits set -> set.limits().toBytes().length;
       case OfTransaction transaction -> transaction.payload().remaining();
@@ -220,7 +221,6 @@ public final class DataEntryCodec {
       case CompleteCompaction _ -> 3 * Long.BYTES;
       case LogAttempt log -> Long.BYTES + log.attempt().toBytes().length;
       case FencePartitionCount _ -> Integer.BYTES;
-      case FenceAppends _ -> 1;
       case AdvanceLogStartOffset trim -> Long.BYTES + trim.aborted().size() * 2 * Long.BYTES;
       case OfSegments change -> SegmentCommandCodec.argumentBytes(change);
     };
@@ -291,6 +291,8 @@ public final class DataEntryCodec {
       }
       case SplitGroup split -> writeSplit(split, out);
       case DigestState digest -> out.putLong(digest.checkId());
+      case FenceAppends fence ->
+          writeTopicId(fence.topicId(), out).put((byte) (fence.isFenced() ? 1 : 0));
       case Padding padding -> out.position(out.position() + padding.sizeBytes());
       case SetLimits set -> out.put(set.limits().toBytes());
       case DropSplitCheckpoints drop -> out.putInt(drop.groupCount());
@@ -309,10 +311,12 @@ public final class DataEntryCodec {
             });
   }
 
+  static ByteBuffer writeTopicId(UUID topicId, ByteBuffer out) {
+    return out.putLong(topicId.getMostSignificantBits()).putLong(topicId.getLeastSignificantBits());
+  }
+
   static void writePartitionId(UUID topicId, int partition, ByteBuffer out) {
-    out.putLong(topicId.getMostSignificantBits())
-        .putLong(topicId.getLeastSignificantBits())
-        .putInt(partition);
+    writeTopicId(topicId, out).putInt(partition);
   }
 
   private static void writeBody(OfPartition command, ByteBuffer out) {
@@ -338,7 +342,6 @@ public final class DataEntryCodec {
       case AlterPartition alter -> writeConfig(alter.config(), out);
       case DropPartition drop -> {}
       case FencePartitionCount fence -> out.putInt(fence.partitionCount());
-      case FenceAppends fence -> out.put((byte) (fence.isFenced() ? 1 : 0));
       case AdvanceLogStartOffset trim -> {
         out.putLong(trim.newStartOffset());
         trim.aborted().forEach(range -> out.putLong(range.first()).putLong(range.end()));
@@ -472,6 +475,8 @@ public final class DataEntryCodec {
           case EVICT_SEQUENCES -> readEvictSequences(body);
           case SPLIT -> readSplit(body);
           case DIGEST_STATE -> new DigestState(body.getLong());
+          case FENCE_APPENDS ->
+              new FenceAppends(new UUID(body.getLong(), body.getLong()), body.get() != 0);
           case PADDING -> new Padding(readRemaining(body).remaining());
           case SET_LIMITS -> new SetLimits(readLimits(body));
           case TRANSACTION -> new OfTransaction(readRemaining(body));
@@ -522,7 +527,6 @@ public final class DataEntryCodec {
       case RESTORE_IDS -> new RestoreIds(topicId, partition, IdWindow.Snapshot.readFrom(body));
       case ALTER -> new AlterPartition(topicId, partition, readConfig(body));
       case FENCE_PARTITION_COUNT -> new FencePartitionCount(topicId, partition, body.getInt());
-      case FENCE_APPENDS -> new FenceAppends(topicId, partition, body.get() != 0);
       case DROP -> new DropPartition(topicId, partition);
       case TRIM -> new AdvanceLogStartOffset(topicId, partition, body.getLong(), readAborted(body));
       case COMPLETE_COMPACTION -> {

@@ -160,7 +160,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     this.listener = listener;
     this.eventIds = new EventIdTracker(limits, partitions);
     this.producers = new DataGroupProducers(partitions.values(), limits);
-    this.transactions = new DataGroupTransactions(group, this, producers);
+    this.transactions = new DataGroupTransactions(group, this, producers, appendFences);
     this.components =
         List.of(
             limits,
@@ -449,7 +449,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   CommandResult apply(DataCommand command, Entry entry, int ordinal) throws IOException {
     return switch (command) {
       case Append append -> appender.append(append, entry);
-      case DataCommand.FenceAppends fence -> appendFences.apply(fence, partitions, entry);
+      case DataCommand.FenceAppends fence -> appendFences.apply(fence, entry);
       case CreatePartition create -> create(create, 0, entry.index() << ORDINAL_BITS | ordinal);
       case RestorePartition restore ->
           create(

@@ -95,6 +95,7 @@ public final class DataGroupTransactions implements StateComponent {
   private final SortedMap<Integer, Integer> groupCountByChild = new TreeMap<>();
 
   private final DataGroupProducers producers;
+  private final AppendFences appendFences;
   private final DataGroupReceipts receipts = new DataGroupReceipts();
   private final CommitHistory history = receipts.history();
   private volatile boolean isUsed;
@@ -109,7 +110,11 @@ public final class DataGroupTransactions implements StateComponent {
       @JsonProperty("sequences") ByteBuffer sequences) {}
 
   DataGroupTransactions(
-      int group, DataGroupStateMachine stateMachine, DataGroupProducers producers) {
+      int group,
+      DataGroupStateMachine stateMachine,
+      DataGroupProducers producers,
+      AppendFences appendFences) {
+    this.appendFences = appendFences;
     this.group = group;
     this.stateMachine = stateMachine;
     this.producers = producers;
@@ -163,8 +168,8 @@ public final class DataGroupTransactions implements StateComponent {
   }
 
   /**
-   * Checks whether a commit would be accepted at the given time, without considering its parts. Has
-   * no side effects.
+   * Checks whether a commit would be accepted at the given time, apart from its leases and the
+   * limits. Has no side effects.
    */
   public TransactionResult checkCommit(CommitTransaction commit, long nowMs) {
     TransactionResult result =
@@ -174,7 +179,7 @@ public final class DataGroupTransactions implements StateComponent {
         result = receipts.check(receipt, commit.topics());
       }
     }
-    return result;
+    return result == DONE && appendFences.isAnyFenced(commit.parts(), nowMs) ? BUSY : result;
   }
 
   private TransactionResult checkSequence(SequenceDedupToken token, List<String> topics) {

@@ -64,9 +64,8 @@ final class PartitionAppender {
   }
 
   CommandResult append(Append append, Entry entry) throws IOException {
-    PartitionId id = new PartitionId(append.topicId(), append.partition());
     // Publishers retry this result until the topic is gone.
-    return fences.isFenced(id, entry.appendTimeMs())
+    return fences.isFenced(append.topicId(), entry.appendTimeMs())
         ? CommandResult.NO_SUCH_PARTITION
         : append(append, entry, /* isLimited= */ true);
   }

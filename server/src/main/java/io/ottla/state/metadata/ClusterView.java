@@ -1,6 +1,5 @@
 package io.ottla.state.metadata;
 
-import io.ottla.platform.time.ClockReading;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.schema.SchemaRegistry;
 import java.util.Collection;
@@ -173,9 +172,14 @@ public final class ClusterView {
     return Optional.ofNullable(topics.deleted().get(name));
   }
 
-  /** Returns the {@link #deletedTopic} of each name that has one, sorted by name. */
-  public Collection<DeletedTopic> deletedTopics() {
-    return topics.deleted().values();
+  /** Returns the recent deletions of topics that have not been undone, oldest first. */
+  public List<TopicDeletion> topicDeletions() {
+    return topics.deletions();
+  }
+
+  /** Returns the one of {@link #topicDeletions} that has removed the topic with this id. */
+  public Optional<TopicDeletion> topicDeletion(UUID topicId) {
+    return topicDeletions().stream().filter(each -> each.topicId().equals(topicId)).findAny();
   }
 
   /** Returns all topics, including internal ones, sorted by name. */
@@ -430,16 +434,18 @@ public final class ClusterView {
     return with(topics.with(topic, appliedIndex));
   }
 
-  ClusterView without(Topic topic, ClockReading now) {
+  ClusterView without(Topic topic) {
     var deleted =
         new DeletedTopic(
             topic.name(),
             topic.groupOfPartition().getFirst(),
             counters.producersRegistered,
-            appliedIndex,
-            now.wallMs(),
-            now.guardedMs());
+            appliedIndex);
     return with(topics.without(topic, appliedIndex).with(deleted));
+  }
+
+  ClusterView withDeletions(List<TopicDeletion> oldestFirst) {
+    return with(topics.withDeletions(oldestFirst));
   }
 
   private ClusterView with(TopicIndex newTopics) {
@@ -485,6 +491,7 @@ public final class ClusterView {
         List.copyOf(producers()),
         List.copyOf(restoringTopics()),
         List.copyOf(topics.deleted().values()),
+        topicDeletions(),
         List.copyOf(queues()),
         List.copyOf(topics.rejected().values()),
         List.copyOf(incomingWebhooks()),
@@ -502,6 +509,7 @@ public final class ClusterView {
             .with(state.backupDamage().orElse(BackupDamage.NONE))
             .with(state.schemas().map(SchemaRegistry::of).orElse(SchemaRegistry.EMPTY))
             .withRestoring(state.restoringTopics())
+            .withDeletions(state.topicDeletions())
             .with(
                 new Counters(
                     state.consumersRegistered(),

@@ -26,7 +26,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -184,7 +183,7 @@ public final class MetadataStateMachine implements ReplicatedState {
               view.withoutProducers(expire.ids()), new MetadataResult.ProducersExpired());
       case BeginRestore begin ->
           new Transition(view.withRestoring(begin.topics()), new MetadataResult.RestoreBegun());
-      case FinishRestore finish -> finishRestore(view, finish);
+      case FinishRestore finish -> finishRestore(view, finish, now);
       case AbandonRestore abandon ->
           new Transition(
               view.restoringTopic(abandon.topicId()).isPresent()
@@ -286,7 +285,8 @@ public final class MetadataStateMachine implements ReplicatedState {
     return topic.id().equals(id) && topic.name().equals(name);
   }
 
-  private static Transition finishRestore(ClusterView view, FinishRestore command) {
+  private static Transition finishRestore(
+      ClusterView view, FinishRestore command, ClockReading now) {
     List<UUID> ids = command.topicIds();
     if (ids.stream().anyMatch(id -> view.topic(id).isPresent())) {
       return new Transition(view, new MetadataResult.TopicsRestored());
@@ -295,24 +295,27 @@ public final class MetadataStateMachine implements ReplicatedState {
     if (topics.isEmpty() || topics.size() < ids.size()) {
       return new Transition(view, new MetadataResult.RestoreAbandoned());
     }
-    return restoreTopics(view.withRestoring(List.of()), topics, command.queueOffsets());
+    return restoreTopics(view.withRestoring(List.of()), topics, command, now);
   }
 
   private static Transition restoreTopics(
-      ClusterView view, List<Topic> topics, Map<String, List<Long>> queueOffsets) {
+      ClusterView view, List<Topic> topics, FinishRestore command, ClockReading now) {
     ClusterView updated = view;
+    for (FinishRestore.Undo undo : command.undos()) {
+      updated = TopicDeletions.undo(updated, undo, now);
+    }
     int partitions = 0;
     for (Topic topic : topics) {
       ClusterView current = updated;
       Optional<Topic> existing = current.topic(topic.name()).or(() -> current.topic(topic.id()));
       if (existing.isEmpty()) {
         Optional<CompactionConflict> conflict =
-            view.compactionConflict(topic.name(), topic.config());
+            current.compactionConflict(topic.name(), topic.config());
         if (conflict.isPresent()) {
           return new Transition(view, conflict.get());
         }
         updated = updated.with(topic);
-        List<Long> offsets = queueOffsets.get(topic.name());
+        List<Long> offsets = command.queueOffsets().get(topic.name());
         if (offsets != null) {
           updated = continueQueues(updated, topic, offsets);
         }
@@ -340,7 +343,11 @@ public final class MetadataStateMachine implements ReplicatedState {
     for (Topic topic : topics) {
       Optional<Topic> replaced =
           updated.topic(topic.name()).filter(old -> !old.id().equals(topic.id()));
-      updated = (replaced.isEmpty() ? updated : updated.without(replaced.get(), now)).with(topic);
+      if (replaced.isPresent()) {
+        Topic old = replaced.get();
+        updated = TopicDeletions.delete(updated, old, new DeleteTopic(old.id()), now);
+      }
+      updated = updated.with(topic);
     }
     return new Transition(updated, new MetadataResult.TopicsRestored());
   }
@@ -441,15 +448,8 @@ public final class MetadataStateMachine implements ReplicatedState {
     if (topic.internal()) {
       return new Transition(view, new MetadataResult.TopicInternal(topic));
     }
-    ClusterView updated = view.without(topic, now);
-    for (Map.Entry<Long, Long> loss : command.expiredBySource().entrySet()) {
-      Optional<Queue> queue =
-          updated
-              .queueOfSource(loss.getKey())
-              .map(before -> before.plusExpired(loss.getKey(), loss.getValue(), now.wallMs()));
-      updated = queue.isEmpty() ? updated : updated.withQueue(queue.get().name(), queue);
-    }
-    return new Transition(updated, new MetadataResult.TopicDeleted(topic));
+    return new Transition(
+        TopicDeletions.delete(view, topic, command, now), new MetadataResult.TopicDeleted(topic));
   }
 
   private static Transition registerConsumer(

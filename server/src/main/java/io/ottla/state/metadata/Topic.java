@@ -149,6 +149,16 @@ public record Topic(
     return partition >= 0 && partition < partitions();
   }
 
+  /** Returns {@code NAME-ID}, which tells a topic from the others that have had its name. */
+  public static String uniqueName(String name, UUID id) {
+    return name + "-" + id;
+  }
+
+  /** Returns whether a text is this topic's name, or its {@link #uniqueName}. */
+  public boolean isNamed(String text) {
+    return text.startsWith(name) && (text.equals(name) || text.equals(uniqueName(name, id)));
+  }
+
   /** Returns the subject for a topic's keys, as Confluent's {@code TopicNameStrategy} does. */
   public static String keySubject(String topicName) {
     return topicName + "-key";

@@ -11,6 +11,7 @@ import org.pcollections.TreePMap;
  * Immutable.
  *
  * @param restoring the topics of the restore in progress, which are in no other map
+ * @param deletions oldest first
  * @param partitionUsage the sum of {@link Topic#partitionUsage} over {@code byName}
  */
 record TopicIndex(
@@ -18,6 +19,7 @@ record TopicIndex(
     TreePMap<UUID, Topic> byId,
     TreePMap<UUID, Topic> restoring,
     TreePMap<String, DeletedTopic> deleted,
+    List<TopicDeletion> deletions,
     TreePMap<String, RejectedTopic> rejected,
     long partitionUsage,
     TopicChanges changes) {
@@ -27,6 +29,7 @@ record TopicIndex(
           TreePMap.empty(),
           TreePMap.empty(),
           TreePMap.empty(),
+          List.of(),
           TreePMap.empty(),
           0,
           TopicChanges.startingAt(0));
@@ -38,6 +41,7 @@ record TopicIndex(
         byId.plus(topic.id(), topic),
         restoring,
         deleted,
+        deletions,
         rejected,
         partitionUsage - usageOf(topic.name()) + topic.partitionUsage(),
         changes.plus(index, topic.id()));
@@ -50,6 +54,7 @@ record TopicIndex(
         byId.minus(topic.id()),
         restoring,
         deleted,
+        deletions,
         rejected,
         partitionUsage - usageOf(topic.name()),
         changes.plus(index, topic.id()));
@@ -61,7 +66,8 @@ record TopicIndex(
   }
 
   TopicIndex with(TopicChanges newChanges) {
-    return new TopicIndex(byName, byId, restoring, deleted, rejected, partitionUsage, newChanges);
+    return new TopicIndex(
+        byName, byId, restoring, deleted, deletions, rejected, partitionUsage, newChanges);
   }
 
   TopicIndex withRestoring(List<Topic> topics) {
@@ -69,7 +75,8 @@ record TopicIndex(
     for (Topic topic : topics) {
       updated = updated.plus(topic.id(), topic);
     }
-    return new TopicIndex(byName, byId, updated, deleted, rejected, partitionUsage, changes);
+    return new TopicIndex(
+        byName, byId, updated, deleted, deletions, rejected, partitionUsage, changes);
   }
 
   /** Returns a copy that tracks a deletion, and evicts the oldest one if there are too many. */
@@ -81,7 +88,20 @@ record TopicIndex(
               Collections.min(updated.values(), Comparator.comparingLong(DeletedTopic::index))
                   .name());
     }
-    return new TopicIndex(byName, byId, restoring, updated, rejected, partitionUsage, changes);
+    return new TopicIndex(
+        byName, byId, restoring, updated, deletions, rejected, partitionUsage, changes);
+  }
+
+  /** Returns a copy with the newest of these deletions that fit. */
+  TopicIndex withDeletions(List<TopicDeletion> oldestFirst) {
+    int weight = oldestFirst.stream().mapToInt(TopicDeletion::weight).sum();
+    int first = 0;
+    while (weight > TopicDeletion.MAX_TOTAL_WEIGHT) {
+      weight -= oldestFirst.get(first++).weight();
+    }
+    List<TopicDeletion> kept = List.copyOf(oldestFirst.subList(first, oldestFirst.size()));
+    return new TopicIndex(
+        byName, byId, restoring, deleted, kept, rejected, partitionUsage, changes);
   }
 
   /** Returns a copy that tracks a rejection, and evicts the oldest one if there are too many. */
@@ -101,6 +121,7 @@ record TopicIndex(
   }
 
   private TopicIndex withRejected(TreePMap<String, RejectedTopic> updated) {
-    return new TopicIndex(byName, byId, restoring, deleted, updated, partitionUsage, changes);
+    return new TopicIndex(
+        byName, byId, restoring, deleted, deletions, updated, partitionUsage, changes);
   }
 }

@@ -78,10 +78,10 @@ class RepeatedTransactionTest {
 
   @Test
   void findsTheAncestorsOfAGroupAcrossSplits() {
-    assertThat(AncestorOutboxes.ancestorsOf(2, List.of())).isEmpty();
-    assertThat(AncestorOutboxes.ancestorsOf(2, List.of(3, 6))).isEmpty();
-    assertThat(AncestorOutboxes.ancestorsOf(8, List.of(3, 6))).containsExactly(2);
-    assertThat(AncestorOutboxes.ancestorsOf(11, List.of(3, 6))).containsExactly(5, 2);
+    assertThat(Outboxes.ancestorsOf(2, List.of())).isEmpty();
+    assertThat(Outboxes.ancestorsOf(2, List.of(3, 6))).isEmpty();
+    assertThat(Outboxes.ancestorsOf(8, List.of(3, 6))).containsExactly(2);
+    assertThat(Outboxes.ancestorsOf(11, List.of(3, 6))).containsExactly(5, 2);
   }
 
   /** A single node cannot split, so this treats group 3 as a child of group 1. */
@@ -94,7 +94,7 @@ class RepeatedTransactionTest {
       ServingCluster cluster = server.deployment().clusters().getFirst();
       PublishAndCommit service = newService(server.deployment());
       long beforeMs = cluster.clock().millis() - 10_000;
-      var outboxes = new AncestorOutboxes(cluster, AncestorOutboxes.ancestorsOf(3, List.of(1)));
+      var outboxes = new Outboxes(cluster, Outboxes.ancestorsOf(3, List.of(1)));
       assertThat(outboxes.awaitDelivery(Long.MAX_VALUE, System.nanoTime())).isTrue();
 
       cluster.dataGroup(UNAVAILABLE).accumulator().close();

@@ -153,7 +153,7 @@ class DataGroupFormatsTest {
         new DataCommand.RestoreIds(ORDERS, 0, snapshot),
         new DataCommand.FencePartitionCount(ORDERS, 0, 2),
         new Append(ORDERS, 0, batch("identified", utf8("1")), Optional.of(token)),
-        new DataCommand.FenceAppends(ORDERS, 0, true));
+        new DataCommand.FenceAppends(ORDERS, true));
   }
 
   @Test

@@ -24,6 +24,7 @@ import io.ottla.state.queue.Takes;
 import io.ottla.state.transaction.CommitReceipt;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.webhook.AttemptQuery;
@@ -72,9 +73,9 @@ class StateComponentTest {
   private static Scope scope(Tag tag) {
     return switch (tag) {
       case GROUPS -> Scope.DATA_GROUP;
-      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES, WEBHOOK_ATTEMPTS, APPEND_FENCES ->
+      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES, WEBHOOK_ATTEMPTS ->
           Scope.PARTITION;
-      case TRANSACTIONS, LIMITS, RECEIPTS -> Scope.INHERITED;
+      case TRANSACTIONS, LIMITS, RECEIPTS, APPEND_FENCES -> Scope.INHERITED;
     };
   }
 
@@ -86,7 +87,7 @@ class StateComponentTest {
           case QUEUES -> leaseEvent(partition);
           case WEBHOOK_ATTEMPTS -> logAttempt(partition);
           case TRANSACTIONS -> openTransaction(partition);
-          case APPEND_FENCES -> List.of(new DataCommand.FenceAppends(TOPIC, partition, true));
+          case APPEND_FENCES -> List.of(new DataCommand.FenceAppends(fencedTopic(partition), true));
           case PARTITION_COUNT_FENCES ->
               List.of(new DataCommand.FencePartitionCount(TOPIC, partition, 3));
           case COMPACTION_HISTORIES ->
@@ -110,6 +111,11 @@ class StateComponentTest {
     }
   }
 
+  /** A fence covers a whole topic, so each partition stands for another one. */
+  private static UUID fencedTopic(int partition) {
+    return new UUID(9, partition);
+  }
+
   private static boolean hasState(StateComponent component, int partition) {
     return switch (component) {
       case DataGroupConsumers groups ->
@@ -120,7 +126,7 @@ class StateComponentTest {
               .isPresent();
       case DataGroupReceipts receipts ->
           receipts.check(receipt(partition), List.of()) == TransactionResult.DUPLICATE;
-      case AppendFences fences -> fences.isFenced(new PartitionId(TOPIC, partition), 0);
+      case AppendFences fences -> fences.isFenced(fencedTopic(partition), 0);
       case PartitionCountFences fences -> fences.get(new PartitionId(TOPIC, partition)) == 3;
       case CompactionHistories histories ->
           histories.get(new PartitionId(TOPIC, partition)).compactedAtMs(0).orElse(0) == 7;
@@ -248,22 +254,45 @@ class StateComponentTest {
 
   @Test
   void fenceRejectsAppendsUntilItIsRemovedOrEnds() throws IOException {
-    populate(Tag.APPEND_FENCES, 0);
-    populate(Tag.APPEND_FENCES, 1);
-    long endMs = 1000 + AppendFences.DURATION_MS;
+    long endMs = 1000 + DataCommand.FenceAppends.DURATION_MS;
+    apply(new DataCommand.FenceAppends(TOPIC, true));
+    apply(new DataCommand.FenceAppends(TOPIC, false));
+    assertThat(applyAt(appendTo(TOPIC), 1000)).isInstanceOf(CommandResult.Appended.class);
 
-    apply(new DataCommand.FenceAppends(TOPIC, 1, false));
+    apply(new DataCommand.FenceAppends(TOPIC, true));
 
-    assertThat(append(1, 1000)).isInstanceOf(CommandResult.Appended.class);
-    assertThat(append(0, endMs - 1)).isEqualTo(CommandResult.NO_SUCH_PARTITION);
-    assertThat(append(0, endMs)).isInstanceOf(CommandResult.Appended.class);
+    assertThat(applyAt(appendTo(TOPIC), endMs - 1)).isEqualTo(CommandResult.NO_SUCH_PARTITION);
+    assertThat(applyAt(appendTo(TOPIC), endMs)).isInstanceOf(CommandResult.Appended.class);
   }
 
-  private CommandResult append(int partition, long timeMs) throws IOException {
+  @Test
+  void coordinatorCommitsNoTransactionToAFencedTopicOfAnotherGroup() throws IOException {
+    long endMs = 1000 + DataCommand.FenceAppends.DURATION_MS;
+    var done = new CommandResult.TransactionOutcome(TransactionResult.DONE);
+
+    apply(new DataCommand.FenceAppends(fencedTopic(0), true));
+
+    assertThat(applyAt(commitTo(fencedTopic(1)), 1000)).isEqualTo(done);
+    assertThat(applyAt(commitTo(fencedTopic(0)), endMs - 1))
+        .isEqualTo(new CommandResult.TransactionOutcome(TransactionResult.BUSY));
+    assertThat(applyAt(commitTo(fencedTopic(0)), endMs)).isEqualTo(done);
+  }
+
+  private static DataCommand commitTo(UUID topicId) {
+    var part =
+        new TransactionPart(
+            Owner.ANONYMOUS, 2, 3, DataEntryCodec.encode(List.of(appendTo(topicId))));
+    return DataCommand.OfTransaction.of(new CommitTransaction(Optional.empty(), List.of(part)));
+  }
+
+  private static DataCommand appendTo(UUID topicId) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     batch.append(0, null, null, List.of());
-    var append = new DataCommand.Append(TOPIC, partition, batch.build(), Optional.empty());
-    Entry entry = new Entry(journal.size() + 1, 1, timeMs, DataEntryCodec.encode(List.of(append)));
+    return new DataCommand.Append(topicId, 0, batch.build(), Optional.empty());
+  }
+
+  private CommandResult applyAt(DataCommand command, long timeMs) throws IOException {
+    Entry entry = new Entry(journal.size() + 1, 1, timeMs, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     return replica.stateMachine.apply(entry).getFirst();
   }

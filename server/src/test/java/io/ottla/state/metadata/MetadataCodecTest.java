@@ -51,7 +51,7 @@ class MetadataCodecTest {
         new MetadataCommand.InitializeCluster(Fixtures.identity(7, 3)),
         new MetadataCommand.CreateTopic(ID, "liked", 3, CONFIG, 2, Precedence.FIRST),
         new MetadataCommand.AlterTopic(ID, CONFIG, 4, 2),
-        new MetadataCommand.DeleteTopic(ID),
+        new MetadataCommand.DeleteTopic(ID, Map.of(5L, 2L), List.of(7L), 60_000),
         new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS),
         new MetadataCommand.RegisterConsumer(Optional.of("g1 \"ü\" \uD83D\uDE00"), Owner.ANONYMOUS),
         new MetadataCommand.UnregisterConsumer(1L << 40),
@@ -65,7 +65,15 @@ class MetadataCodecTest {
         new MetadataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.QUEUES, 5)),
         new MetadataCommand.AllocateProducerIds(100),
         new MetadataCommand.BeginRestore(List.of()),
-        new MetadataCommand.FinishRestore(List.of(ID), Map.of("liked", List.of(7L))),
+        new MetadataCommand.FinishRestore(
+            List.of(ID),
+            Map.of("liked", List.of(7L)),
+            List.of(
+                new MetadataCommand.FinishRestore.Undo(
+                    ID,
+                    false,
+                    Map.of(5L, 1L),
+                    Map.of(5L, new Queue.QueueSource(6, "old", ID, List.of()))))),
         new MetadataCommand.AbandonRestore(ID),
         new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.empty()),
         new MetadataCommand.SplitCells(Fixtures.identity(7, 3).split(2, 200)));
@@ -117,7 +125,8 @@ class MetadataCodecTest {
             "replication_factor":0},"partitions":4,"first_group":2}\
             """,
             """
-            {"kind":"delete_topic","id":"00000000-0000-0001-0000-000000000002","expired_by_source":{}}\
+            {"kind":"delete_topic","id":"00000000-0000-0001-0000-000000000002","expired_by_source":{"5":2},\
+            "end_offsets":[7],"fenced_until_ms":60000}\
             """,
             "{\"kind\":\"register_consumer\",\"group\":null,\"owner\":\"anonymous\"}",
             "{\"kind\":\"register_consumer\",\"group\":\"g1 \\\"ü\\\""
@@ -141,8 +150,13 @@ class MetadataCodecTest {
             "{\"kind\":\"set_limits\",\"limits\":{\"by_kind\":{\"queues\":5}}}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",
-            "{\"kind\":\"finish_restore\",\"topic_ids\":[\"00000000-0000-0001-0000-000000000002\"],"
-                + "\"queue_offsets\":{\"liked\":[7]}}",
+            """
+            {"kind":"finish_restore","topic_ids":["00000000-0000-0001-0000-000000000002"],\
+            "queue_offsets":{"liked":[7]},"undos":[{"topic_id":"00000000-0000-0001-0000-000000000002",\
+            "complete":false,"expired_by_source":{"5":1},"added_sources":{"5":{"id":6,"topic":"old",\
+            "topic_id":"00000000-0000-0001-0000-000000000002","start_offsets":[],\
+            "scheduled_after_ms":9223372036854775807,"expired":0,"expired_at_ms":0}}}]}\
+            """,
             "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}",
             "{\"kind\":\"replace_queue\",\"name\":\"q\",\"expected\":null,\"replacement\":null}");
   }

@@ -102,7 +102,8 @@ class MetadataStateMachineRandomTest {
         case 15, 16 ->
             new MetadataCommand.FinishRestore(
                 pickRecentRestore().stream().map(Topic::id).limit(1 + random.nextInt(2)).toList(),
-                Map.of());
+                Map.of(),
+                List.of());
         case 17 -> new MetadataCommand.AbandonRestore(pickRecentRestore().getLast().id());
         case 11 -> new MetadataCommand.AllocateProducerIds(1 + random.nextInt(9));
         case 0 -> new MetadataCommand.InitializeCluster(identity);

@@ -75,7 +75,9 @@ class TopicQueuesTest {
       }
       case 4 ->
           new MetadataCommand.FinishRestore(
-              view.restoringTopics().stream().map(Topic::id).toList(), Map.of("t", offsets));
+              view.restoringTopics().stream().map(Topic::id).toList(),
+              Map.of("t", offsets),
+              List.of());
       case 5 -> new MetadataCommand.ReplaceQueue("q", view.queue("q"), Optional.empty());
       default -> {
         var sources = List.of(new Queue.QueueSource(1, "t", topicId, offsets));

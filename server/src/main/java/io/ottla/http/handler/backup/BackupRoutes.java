@@ -23,6 +23,7 @@ import io.ottla.service.admin.backup.BackupProgress;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.CreateBackup;
 import io.ottla.service.admin.backup.LeaseStatus;
+import io.ottla.service.admin.backup.RestorableTopic;
 import io.ottla.service.admin.backup.RestoreBackup;
 import io.ottla.service.admin.backup.RestoreStatus;
 import io.ottla.state.metadata.RestoreRecord;
@@ -84,7 +85,13 @@ public final class BackupRoutes {
       Optional<String> error,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<DeletedTopicJson> deletedTopics) {}
 
-  record DeletedTopicJson(String cluster, String name, Instant deletedAt) {}
+  record DeletedTopicJson(
+      String cluster, String name, UUID topicId, Instant deletedAt, boolean recreated) {
+    static DeletedTopicJson of(RestorableTopic topic) {
+      return new DeletedTopicJson(
+          topic.cluster(), topic.name(), topic.id(), topic.deletedAt(), topic.isRecreated());
+    }
+  }
 
   record BackupEntryJson(
       String name,
@@ -156,8 +163,7 @@ public final class BackupRoutes {
             listing.clusters().stream().map(BackupEntryJson::of).toList(),
             listing.error(),
             services.backups().restorableTopics(listing).stream()
-                .map(
-                    topic -> new DeletedTopicJson(topic.cluster(), topic.name(), topic.deletedAt()))
+                .map(DeletedTopicJson::of)
                 .toList()));
   }
 

@@ -1,6 +1,8 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.service.queue.Lease;
+import io.ottla.service.queue.Queues;
 import io.ottla.state.datagroup.DataCommand.OfQueue;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.metadata.ClusterView;
@@ -11,6 +13,7 @@ import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RestoreState;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,16 +24,20 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Restores the progress of queues and webhooks in a topic whose events have been copied. Like a
- * consumer group, a queue is identified by its name. Not thread-safe.
+ * consumer group, a queue is identified by its name. If a deleted topic returns under another name,
+ * the queues that have lost jobs with it also consume that name. Not thread-safe.
  */
 final class QueueRestorer {
   private static final Logger LOG = LoggerFactory.getLogger(QueueRestorer.class);
   private static final int MAX_COMMANDS_PER_ENTRY = 500;
 
+  private final ClusterView view;
   private final ReplayedCluster backup;
-  private final RestoreWriter writer;
   private final RestorePlan.TopicCopy copy;
+  private final boolean replays;
+  private final Map<Long, Long> damagedBySource;
   private final List<Match> matches = new ArrayList<>();
+  private final Map<Long, QueueSource> addedSources = new HashMap<>();
 
   /**
    * A queue that consumes the topic both in the backup and in the cluster.
@@ -39,29 +46,77 @@ final class QueueRestorer {
    */
   private record Match(Queue saved, QueueSource savedSource, long sourceId) {}
 
-  QueueRestorer(
-      ClusterView view, ReplayedCluster backup, RestoreWriter writer, RestorePlan.TopicCopy copy) {
-    this.backup = backup;
-    this.writer = writer;
-    this.copy = copy;
-    view.queuesOf(copy.target().name()).forEach(queue -> match(queue).ifPresent(matches::add));
-  }
-
-  private Optional<Match> match(Queue current) {
-    long sourceId = current.source(copy.target().name()).orElseThrow().id();
-    return findSaved(backup.view(), copy.source(), current)
-        .map(saved -> new Match(saved, saved.source(copy.source().name()).orElseThrow(), sourceId));
-  }
-
   /**
-   * Returns the queue in a backup whose progress in a topic this one would get. A state cannot gain
-   * or lose order by key. The reconciler applies any other change.
+   * Finds the queues, without changing anything.
+   *
+   * @param replays whether the queues deliver all events instead, so that no progress is restored
+   * @param damagedBySource the result of {@link ReplayedCluster#giveUpLostJobs}
    */
-  static Optional<Queue> findSaved(ClusterView backup, Topic topic, Queue current) {
+  QueueRestorer(
+      ClusterView view,
+      ReplayedCluster backup,
+      RestorePlan.TopicCopy copy,
+      boolean replays,
+      Map<Long, Long> damagedBySource) {
+    this.view = view;
+    this.backup = backup;
+    this.copy = copy;
+    this.replays = replays;
+    this.damagedBySource = damagedBySource;
+    if (!replays) {
+      for (Queue queue : view.queuesOf(copy.target().name())) {
+        match(queue, queue.source(copy.target().name()).orElseThrow()).ifPresent(matches::add);
+      }
+      view.topicDeletion(copy.source().id())
+          .ifPresent(deletion -> deletion.expiredBySource().keySet().forEach(this::addSource));
+    }
+  }
+
+  /** Adds the topic to the queue of a source, unless it has the topic or cannot get it. */
+  private void addSource(long oldSourceId) {
+    Topic topic = copy.target();
+    var added = new QueueSource(Lease.randomId(), topic.name(), topic.id(), List.of());
+    view.queueOfSource(oldSourceId)
+        .filter(queue -> queue.source(topic.name()).isEmpty())
+        .filter(queue -> Queues.validateNewSource(queue, topic).isEmpty())
+        .flatMap(queue -> match(queue, added))
+        .ifPresent(
+            match -> {
+              matches.add(match);
+              addedSources.put(oldSourceId, added);
+            });
+  }
+
+  /** A state cannot gain or lose order by key. The reconciler applies any other change. */
+  private Optional<Match> match(Queue current, QueueSource source) {
     return backup
+        .view()
         .queue(current.name())
         .filter(saved -> saved.settings().orderedByKey() == current.settings().orderedByKey())
-        .filter(saved -> saved.source(topic.name()).isPresent());
+        .flatMap(
+            saved ->
+                saved
+                    .source(copy.source().name())
+                    .map(savedSource -> new Match(saved, savedSource, source.id())));
+  }
+
+  /** Returns the names of the queues whose progress is restored. */
+  Set<String> restoredQueues() {
+    return matches.stream().map(match -> match.saved().name()).collect(Collectors.toSet());
+  }
+
+  /** Returns the names of the queues that consume the topic without their progress. */
+  List<String> otherQueues() {
+    Set<String> restored = restoredQueues();
+    return view.queuesOf(copy.target().name()).stream()
+        .map(Queue::name)
+        .filter(name -> !restored.contains(name))
+        .toList();
+  }
+
+  /** Returns the sources that the queues gain, by the id of their source for the old name. */
+  Map<Long, QueueSource> addedSources() {
+    return addedSources;
   }
 
   /** Returns the sorted names of the queues of these topics in a backup that a cluster lacks. */
@@ -76,28 +131,45 @@ final class QueueRestorer {
   }
 
   /**
-   * Blocks until the states are replicated, and returns the names of their queues.
-   *
-   * @param lostJobs the result of {@link ReplayedCluster#giveUpLostJobs}
+   * Returns whether a source of the original topic gets its jobs among the restored events back.
    */
-  Set<String> restore(Map<Long, Long> lostJobs) throws IOException {
+  boolean returnsJobsOf(long sourceId) {
+    if (!replays) {
+      return matches.stream().anyMatch(match -> match.savedSource().id() == sourceId);
+    }
+    return view.queueOfSource(sourceId)
+        .or(() -> backup.view().queueOfSource(sourceId).flatMap(saved -> view.queue(saved.name())))
+        .flatMap(queue -> queue.source(copy.target().name()))
+        .isPresent();
+  }
+
+  /** Counts the jobs of the original topic whose events are damaged. */
+  long damaged() {
+    String topic = copy.source().name();
+    return backup.view().queuesOf(topic).stream()
+        .mapToLong(
+            queue -> damagedBySource.getOrDefault(queue.source(topic).orElseThrow().id(), 0L))
+        .sum();
+  }
+
+  /** Blocks until the states are replicated. */
+  void restore(RestoreWriter writer) throws IOException {
     for (int partition = 0; partition < copy.ranges().size(); partition++) {
-      restore(partition);
+      restore(partition, writer);
     }
     for (Match match : matches) {
-      if (lostJobs.containsKey(match.savedSource().id())) {
+      if (damagedBySource.containsKey(match.savedSource().id())) {
         LOG.warn(
             "queue has lost unfinished events whose only copy is damaged: queue={} topic={}"
                 + " expired={}",
             match.saved().name(),
             copy.target().name(),
-            lostJobs.get(match.savedSource().id()));
+            damagedBySource.get(match.savedSource().id()));
       }
     }
-    return matches.stream().map(match -> match.saved().name()).collect(Collectors.toSet());
   }
 
-  private void restore(int partition) throws IOException {
+  private void restore(int partition, RestoreWriter writer) throws IOException {
     int group = copy.target().groupOfPartition().get(partition);
     List<OfQueue> commands = new ArrayList<>();
     int entryBytes = 0;

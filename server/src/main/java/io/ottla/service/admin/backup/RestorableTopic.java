@@ -5,13 +5,17 @@ import io.ottla.state.metadata.ClusterView;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * A topic that was deleted after the oldest restore point of its cluster, and whose name is unused.
- * Immutable.
+ * A topic that was deleted after the oldest restore point of its cluster, and has not been restored
+ * completely under its name. Immutable.
+ *
+ * @param isRecreated whether another topic has its name now
  */
-public record RestorableTopic(String cluster, String name, Instant deletedAt) {
+public record RestorableTopic(
+    String cluster, String name, UUID id, Instant deletedAt, boolean isRecreated) {
   /** Returns the latest such topics of the clusters that a listing covers, newest first. */
   static List<RestorableTopic> list(BackupListing listing, List<Cluster> clusters) {
     return clusters.stream()
@@ -27,12 +31,15 @@ public record RestorableTopic(String cluster, String name, Instant deletedAt) {
 
   private static Stream<RestorableTopic> deletedAfter(Instant time, Cluster cluster) {
     ClusterView view = cluster.view();
-    return view.deletedTopics().stream()
-        .filter(deleted -> view.topic(deleted.name()).isEmpty())
+    return view.topicDeletions().reversed().stream()
         .map(
-            deleted ->
+            deletion ->
                 new RestorableTopic(
-                    cluster.name(), deleted.name(), Instant.ofEpochMilli(deleted.deletedAtMs())))
+                    cluster.name(),
+                    deletion.name(),
+                    deletion.topicId(),
+                    Instant.ofEpochMilli(deletion.deletedAtMs()),
+                    view.topic(deletion.name()).isPresent()))
         .filter(topic -> topic.deletedAt().isAfter(time));
   }
 }

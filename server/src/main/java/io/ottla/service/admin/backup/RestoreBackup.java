@@ -30,6 +30,7 @@ import io.ottla.service.admin.Clusters;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.Topic;
@@ -78,7 +79,8 @@ public final class RestoreBackup {
    *
    * @param cluster the target cluster, which is created if it does not exist; defaults to the
    *     cluster named in the backup
-   * @param topics the topics to restore, by their names in the backup; empty for all
+   * @param topics the topics to restore, by their names or {@link Topic#uniqueName}s in the backup;
+   *     empty for all
    * @param newName a new name for the topic; allowed only if exactly one topic is restored
    * @param includeCommits whether to restore the committed offsets of consumer groups; defaults to
    *     true unless the topic is renamed
@@ -129,6 +131,7 @@ public final class RestoreBackup {
       List<String> otherQueues,
       List<String> missingQueues,
       long scheduledEvents,
+      TopicLoss loss,
       RestorePointSummary source) {}
 
   /**
@@ -347,10 +350,12 @@ public final class RestoreBackup {
     if (selector.at().isPresent()) {
       return checked.run(selected);
     }
+    Optional<ClusterView> local =
+        TopicHistory.findLocalCluster(deployment, selected).map(Cluster::view);
     SelectedBackup.Operation<T> search =
         request.topics().isEmpty()
             ? checked
-            : newest -> LastRestorePoint.use(newest, request.topics(), checked);
+            : newest -> LastRestorePoint.use(newest, request.topics(), local, checked);
     return history.isPresent() ? history.get().useNewest(selected, search) : search.run(selected);
   }
 
@@ -380,8 +385,9 @@ public final class RestoreBackup {
     checkTopicNames(point, request);
     Optional<ErrorCode> failure = Optional.empty();
     try (ReplayedCluster backup = replay(point, selector, request, progress)) {
+      TopicHistory history = TopicHistory.of(deployment, point);
       if (progress.record().isDryRun()) {
-        return previewTopics(backup, request);
+        return previewTopics(backup, request, history);
       }
       Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
       // A cluster without topics may stem from a restore that failed before this step.
@@ -391,7 +397,7 @@ public final class RestoreBackup {
         var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
       }
       requireSpace(cluster, backup, request);
-      return new RestoreJob(cluster, backup, request, progress)
+      return new RestoreJob(cluster, backup, request, history, progress)
           .run(coordinators, fence, deployment.topicClaimer());
     } catch (IOException e) {
       failure = Optional.of(RestoreRejectedException.errorOf(e).code());
@@ -401,14 +407,14 @@ public final class RestoreBackup {
     }
   }
 
-  private RestoreResult previewTopics(ReplayedCluster backup, RestoreRequest request)
+  private RestoreResult previewTopics(ReplayedCluster backup, RestoreRequest request, TopicHistory history)
       throws IOException {
     String name = request.cluster().orElse(backup.summary().cluster());
     Optional<Cluster> target = findCluster(name);
     if (target.isPresent()) {
       requireSpace(target.get(), backup, request);
     }
-    return RestorePreview.of(target, backup, request);
+    return RestorePreview.of(target, backup, request, history);
   }
 
   private void requireSpace(Cluster cluster, ReplayedCluster backup, RestoreRequest request)

@@ -42,6 +42,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -70,6 +71,7 @@ final class RestoreJob {
   private final Cluster cluster;
   private final ReplayedCluster backup;
   private final RestoreBackup.RestoreRequest request;
+  private final TopicHistory history;
   private final RestoreProgress progress;
   private final RestoreWriter writer;
   private final Set<TopicPartition> createdPartitions = new HashSet<>();
@@ -79,6 +81,9 @@ final class RestoreJob {
 
   /** The other queues of the restored topics. One with several topics can be in both sets. */
   private final Set<String> otherQueues = new TreeSet<>();
+
+  private final List<MetadataCommand.FinishRestore.Undo> undos = new ArrayList<>();
+  private TopicLoss loss = TopicLoss.NONE;
 
   /** The number of restored events that are not due yet. */
   private long scheduledEvents;
@@ -90,7 +95,9 @@ final class RestoreJob {
       Cluster cluster,
       ReplayedCluster backup,
       RestoreBackup.RestoreRequest request,
+      TopicHistory history,
       RestoreProgress progress) {
+    this.history = history;
     this.cluster = cluster;
     this.backup = backup;
     this.request = request;
@@ -187,13 +194,13 @@ final class RestoreJob {
   private void restoreQueues(RestorePlan.TopicCopy copy, Map<Long, Long> lostJobs)
       throws IOException {
     ClusterView view = cluster.view();
-    Set<String> restored =
-        request.replaysQueues()
-            ? Set.of()
-            : new QueueRestorer(view, backup, writer, copy).restore(lostJobs);
-    for (Queue queue : view.queuesOf(copy.target().name())) {
-      (restored.contains(queue.name()) ? restoredQueues : otherQueues).add(queue.name());
-    }
+    var queues = new QueueRestorer(view, backup, copy, request.replaysQueues(), lostJobs);
+    queues.restore(writer);
+    restoredQueues.addAll(queues.restoredQueues());
+    otherQueues.addAll(queues.otherQueues());
+    TopicHistory.Comparison comparison = history.compare(backup, copy, queues);
+    loss = loss.plus(comparison.loss());
+    comparison.undo().ifPresent(undos::add);
   }
 
   private static void requireCodec(Topic topic, RecordBatch batch) throws RestoreRejectedException {
@@ -303,7 +310,7 @@ final class RestoreJob {
       }
     }
     return new MetadataCommand.FinishRestore(
-        plan.restoredTopics().stream().map(Topic::id).toList(), queueOffsets);
+        plan.restoredTopics().stream().map(Topic::id).toList(), queueOffsets, undos);
   }
 
   private RestoreBackup.RestoreResult reportCompletion(RestorePlan plan, long groups) {
@@ -312,13 +319,15 @@ final class RestoreJob {
     List<String> missingQueues = QueueRestorer.findMissing(backup.view(), sources, cluster.view());
     LOG.info(
         "restore completed: cluster={} topics={} groups={} restoredQueues={} otherQueues={}"
-            + " replay={}",
+            + " replay={} lostEvents={} lostJobs={}",
         cluster.name(),
         topicNames.size(),
         groups,
         restoredQueues.size(),
         otherQueues.size(),
-        request.replaysQueues());
+        request.replaysQueues(),
+        describe(loss.events()),
+        describe(loss.jobs()));
     long unchangedJobs = otherQueues.isEmpty() && missingQueues.isEmpty() ? 0 : scheduledEvents;
     if (unchangedJobs > 0) {
       LOG.warn(
@@ -335,10 +344,16 @@ final class RestoreJob {
         List.copyOf(otherQueues),
         missingQueues,
         unchangedJobs,
+        loss,
         backup.summary());
   }
 
+  private static String describe(OptionalLong count) {
+    return count.isPresent() ? Long.toString(count.getAsLong()) : "unknown";
+  }
+
   private void publish(MetadataCommand.FinishRestore command) throws RestoreRejectedException {
+    var _ = valueOrThrow(cluster.checkLimits(command)); // Queues may gain partitions.
     MetadataResult result = finish(command);
     if (result instanceof MetadataResult.CompactionConflict conflict) {
       throw new RestoreRejectedException(QueueConstraints.toError(conflict));

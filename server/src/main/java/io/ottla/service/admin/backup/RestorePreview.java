@@ -1,5 +1,7 @@
 package io.ottla.service.admin.backup;
 
+import java.io.IOException;
+import java.util.Map;
 import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
@@ -23,8 +25,8 @@ final class RestorePreview {
    * @throws RestoreRejectedException if the job would be rejected before it copies anything
    */
   static RestoreBackup.RestoreResult of(
-      Optional<Cluster> target, ReplayedCluster backup, RestoreBackup.RestoreRequest request)
-      throws RestoreRejectedException {
+      Optional<Cluster> target, ReplayedCluster backup, RestoreBackup.RestoreRequest request, TopicHistory history)
+      throws IOException {
     if (target.isPresent()) {
       RestorePlan plan = RestorePlan.of(target.get(), backup, request);
       new SchemaRestorer(target.get(), backup.view().schemas(), plan, request.includesAllTopics())
@@ -34,13 +36,16 @@ final class RestorePreview {
     List<Topic> topics = RestorePlan.select(backup.view(), request);
     Set<String> restoredQueues = new TreeSet<>();
     Set<String> otherQueues = new TreeSet<>();
+    Map<Long, Long> damagedJobs = backup.giveUpLostJobs(0);
+    TopicLoss loss = TopicLoss.NONE;
     for (Topic topic : topics) {
-      for (Queue queue : view.queuesOf(request.newName().orElse(topic.name()))) {
-        boolean isRestored =
-            !request.replaysQueues()
-                && QueueRestorer.findSaved(backup.view(), topic, queue).isPresent();
-        (isRestored ? restoredQueues : otherQueues).add(queue.name());
-      }
+      String name = request.newName().orElse(topic.name());
+      var renamed = new Topic(topic.id(), name, topic.groupOfPartition(), topic.config(), 0);
+      var copy = new RestorePlan.TopicCopy(topic, backup.offsetRanges(topic), renamed);
+      var queues = new QueueRestorer(view, backup, copy, request.replaysQueues(), damagedJobs);
+      restoredQueues.addAll(queues.restoredQueues());
+      otherQueues.addAll(queues.otherQueues());
+      loss = loss.plus(history.compare(backup, copy, queues).loss());
     }
     return new RestoreBackup.RestoreResult(
         request.cluster().orElse(backup.summary().cluster()),
@@ -50,6 +55,7 @@ final class RestorePreview {
         List.copyOf(otherQueues),
         QueueRestorer.findMissing(backup.view(), topics, view),
         0,
+        loss,
         backup.summary());
   }
 }

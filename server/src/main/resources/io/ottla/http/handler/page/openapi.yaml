@@ -719,7 +719,7 @@ paths:
           schema: {type: boolean, default: false}
         - name: topics
           in: query
-          description: 'Comma-separated names of the topics to restore. Default: all topics in the backup.'
+          description: 'Comma-separated topics to restore, each as `NAME` or `NAME-ID`. Without `at`, the id is required if several deleted topics have had the name. Default: all topics in the backup.'
           schema: {type: string}
         - name: into
           in: query
@@ -727,7 +727,7 @@ paths:
           schema: {type: string}
         - name: as
           in: query
-          description: A new name for the topic, if only one is restored
+          description: 'A new name for the topic, if only one is restored. If the topic was deleted, the queues and webhooks that lost jobs with it also consume this name.'
           schema: {type: string}
         - name: commits
           in: query
@@ -1027,7 +1027,7 @@ paths:
       summary: Delete a topic and its events
       description: |
         A topic that is later created with the same name is a different topic. Cursors and committed offsets of the old topic do not apply
-        to it.
+        to it. Publishes stop first, and a healthy backup then gets a restore point with all events, which may take up to 20 seconds.
       parameters:
         - $ref: '#/components/parameters/Cluster'
         - $ref: '#/components/parameters/Force'
@@ -5744,7 +5744,8 @@ components:
             cluster: {type: string}
             restore_point: {type: integer, format: int64, description: The number of the restore point}
             time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
-            lost_events: {type: [integer, 'null'], format: int64, description: 'Null if the number of lost events is unknown, as it is for an entire cluster. Anything that was acknowledged after `time` may then be lost.'}
+            lost_events: {type: [integer, 'null'], format: int64, description: 'An upper bound on the acknowledged events that are missing. It counts `lost`, and the events of Kafka transactions that were open at the restore point. Null if it is unknown, as it is for an entire cluster. Anything that was acknowledged after `time` may then be lost.'}
+            lost_jobs: {type: [integer, 'null'], format: int64, description: 'For topics: an upper bound on the unfinished jobs and dead letters that do not return to their queues, or null if it is unknown'}
             topics: {type: array, items: {type: string}}
             lost: {$ref: '#/components/schemas/LostEvents'}
             groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
@@ -5780,7 +5781,7 @@ components:
             retriable: {type: boolean}
             field: {type: string}
     LostEvents:
-      description: With `accept_loss`, the offsets whose events were given up. Absent if there are none.
+      description: The offsets whose events were given up with `accept_loss`, and those that a restored topic is known to have had after its restore point. Absent if there are none.
       type: array
       items:
         type: object
@@ -5798,15 +5799,17 @@ components:
         deleted_topics:
           description: |
             The topics of this deployment's clusters that were deleted after their oldest restore point, and have not been
-            recreated, newest first; absent if there are none. A topic that existed only between two restore points is listed, but cannot be restored.
+            restored completely under their name, newest first; absent if there are none. A topic that no restore point has is listed, but cannot be restored.
           type: array
           items:
             type: object
-            required: [cluster, name, deleted_at]
+            required: [cluster, name, topic_id, deleted_at, recreated]
             properties:
               cluster: {type: string}
               name: {type: string}
+              topic_id: {type: string, format: uuid}
               deleted_at: {type: string, format: date-time}
+              recreated: {type: boolean, description: Whether another topic has the name now}
         error: {type: [string, 'null'], description: 'Why the bucket could not be read, in which case the list is incomplete'}
         clusters:
           type: array

@@ -1,22 +1,29 @@
 package io.ottla.service.transaction;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The outboxes of the data groups from which splits have created a coordinator. A child inherits
- * its parent's receipts but not its outbox, so it can recognize a transaction that an ancestor is
- * still delivering. Thread-safe.
- */
-record AncestorOutboxes(ServingCluster cluster, List<Integer> ancestors) {
+/** The outboxes of some data groups. Thread-safe. */
+public record Outboxes(ServingCluster cluster, List<Integer> groups) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-  static AncestorOutboxes of(ServingCluster cluster, int group) {
+  /** Returns the outboxes of all data groups. */
+  public static Outboxes of(ServingCluster cluster) {
+    return new Outboxes(cluster, cluster.dataGroups().stream().map(DataGroup::number).toList());
+  }
+
+  /**
+   * Returns those of the data groups from which splits have created a coordinator. A child inherits
+   * its parent's receipts but not its outbox, so it can recognize a transaction that an ancestor is
+   * still delivering.
+   */
+  static Outboxes ofAncestors(ServingCluster cluster, int group) {
     List<Integer> previousCounts = cluster.view().identity().orElseThrow().previousBrokerCounts();
-    return new AncestorOutboxes(cluster, ancestorsOf(group, previousCounts));
+    return new Outboxes(cluster, ancestorsOf(group, previousCounts));
   }
 
   /**
@@ -37,15 +44,15 @@ record AncestorOutboxes(ServingCluster cluster, List<Integer> ancestors) {
   }
 
   /**
-   * Blocks until the ancestors have delivered the parts that they enqueued up to a time.
+   * Blocks until the groups have delivered the parts that they enqueued up to a time.
    *
    * @param upToMs the time on the cluster's clock
    * @param deadlineNanos the deadline on the {@link System#nanoTime} scale
    * @return false on timeout or interrupt
    */
-  boolean awaitDelivery(long upToMs, long deadlineNanos) {
+  public boolean awaitDelivery(long upToMs, long deadlineNanos) {
     try {
-      while (!ancestors.stream().allMatch(group -> hasDelivered(group, upToMs))) {
+      while (!groups.stream().allMatch(group -> hasDelivered(group, upToMs))) {
         if (System.nanoTime() - deadlineNanos >= 0) {
           return false;
         }
