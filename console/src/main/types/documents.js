@@ -28,7 +28,7 @@ var BackupLease;
 /** @typedef {{object: string, topic: ?string, partition: ?number, first_offset: ?number, last_offset: ?number, reason: string}} */
 var DamagedObject;
 
-/** @typedef {{cluster: string, name: string, deleted_at: string}} */
+/** @typedef {{cluster: string, name: string, topic_id: string, deleted_at: string, recreated: boolean}} */
 var DeletedTopic;
 
 /** @typedef {{bucket: string, error: ?string, clusters: !Array<!BackupEntry>, deleted_topics: (!Array<!DeletedTopic>|undefined)}} */

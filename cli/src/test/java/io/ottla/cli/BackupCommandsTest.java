@@ -8,6 +8,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BackupCommandsTest {
   private static final String POINT =
@@ -25,12 +27,13 @@ class BackupCommandsTest {
         """
         {"bucket":"/b","error":null,"clusters":[{"name":"c1","id":"old","state":"deleted"},
         {"name":"c1","id":"new","state":"failing","lag_ms":1500,"error":"access was denied"}],
-        "deleted_topics":[{"cluster":"c1","name":"orders","deleted_at":"2026-01-31T10:00:00Z"}]}
+        "deleted_topics":[{"cluster":"c1","name":"orders","topic_id":"id-7","deleted_at":"2026-01-31T10:00:00Z"}]}
         """);
 
     Result result = shell.run("backup", "status");
 
-    assertThat(result.out()).contains("c1-old", "c1-new", "1.5 s", "DELETED TOPIC", "orders");
+    assertThat(result.out())
+        .contains("c1-old", "c1-new", "1.5 s", "DELETED TOPIC", "orders", "id-7");
     assertThat(result.err()).contains("c1: access was denied");
     assertThat(result.exitCode()).isEqualTo(1);
   }
@@ -198,6 +201,20 @@ class BackupCommandsTest {
             "including cancelled jobs: b\n",
             "unfinished jobs): c\n",
             "warning: 2 delayed jobs");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 0, no events or jobs are missing",
+    "5, 1, warning: up to 5 events and 1 job are missing",
+    "0, 2, warning: up to 0 events and 2 jobs are missing",
+    "null, null, warning: it is unknown how many later events and jobs are missing"
+  })
+  void restoreOfTopicsReportsItsLoss(String events, String jobs, String expected) {
+    String loss = "{\"lost_events\":%s,\"lost_jobs\":%s,".formatted(events, jobs);
+    shell.server.stub("POST /restore", 201, POINT.replaceFirst("\\{", loss));
+
+    assertThat(shell.run("restore", "--topic", "t").err()).contains(expected);
   }
 
   @Test

@@ -180,8 +180,8 @@ function RestorePoints({ backup, deletedTopics }) {
       'div',
       { class: 'track', role: 'img', 'aria-label': label },
       h('span', { class: 'covered', title: label, style: { width: positionOf(newest) } }),
-      deletedTopics.map(({ name, deleted_at: at }) =>
-        h('span', { key: name, class: 'deletion', title: `${name}, deleted ${timeToSecond(at)}`, style: { left: positionOf(at) } }),
+      deletedTopics.map(({ name, topic_id: id, deleted_at: at }) =>
+        h('span', { key: id, class: 'deletion', title: `${name}, deleted ${timeToSecond(at)}`, style: { left: positionOf(at) } }),
       ),
     ),
     h('p', { class: 'axis' }, h('span', null, timeToSecond(oldest)), h('span', null, 'now')),
@@ -216,14 +216,31 @@ function Leases({ backup }) {
 }
 
 function DeletedTopics({ backup, deletedTopics, commands }) {
-  const restoreButton = ({ name }) =>
-    commands.button('Restore', { perform: () => restore(backup, { topics: [name] }) }, { 'aria-label': `Restore ${name}` });
+  const restoreButton = (topic) => commands.button('Restore', undoCommand(backup, topic), { 'aria-label': `Restore ${topic.name}` });
   const columns = [
     { name: 'deleted topic', value: (topic) => topic.name },
     { name: 'deleted', show: (topic) => h(RelativeTime, { at: topic.deleted_at }) },
     { name: 'actions', isActions: true, show: (topic) => canOperate() && restoreButton(topic) },
   ];
-  return h(Rows, { label: `Deleted topics of ${backup.name}`, columns, rows: deletedTopics, keyOf: (topic) => topic.name, isShort: true });
+  return h(Rows, { label: `Deleted topics of ${backup.name}`, columns, rows: deletedTopics, keyOf: (topic) => topic.topic_id, isShort: true });
+}
+
+/**
+ * @param {!BackupEntry} backup
+ * @param {!DeletedTopic} topic
+ */
+function undoCommand(backup, topic) {
+  const perform = (options) => restore(backup, { topics: [`${topic.name}-${topic.topic_id}`], ...options });
+  if (!topic.recreated) {
+    return { perform };
+  }
+  return {
+    title: `Restore the deleted topic ${topic.name}`,
+    text: 'Another topic has its name now. The queues and webhooks that lost jobs with it will also consume the new name.',
+    submitLabel: 'Restore',
+    fields: [{ name: 'as', label: 'New name', input: { required: true } }],
+    perform,
+  };
 }
 
 function backUpCommand(backup) {
@@ -277,6 +294,15 @@ async function resultOf(started) {
   return status.result;
 }
 
+function describeLoss({ lost_events: events, lost_jobs: jobs }) {
+  if (events === null) {
+    return 'It is unknown how many later events and jobs are missing.';
+  }
+  return events + jobs === 0
+    ? 'No events or jobs are missing.'
+    : `Up to ${pluralize(events, 'event')} and ${pluralize(jobs, 'job')} are missing.`;
+}
+
 /** Restores topics, and returns a description of the result. */
 async function restore(backup, options) {
   const restored = await resultOf(await sendJson('POST', '/restore', { cluster: uniqueName(backup), ...options }));
@@ -284,6 +310,7 @@ async function restore(backup, options) {
   return (
     `Restored ${restored.topics.join(', ')} as of ${timeToSecond(restored.time)}` +
     (restored.groups > 0 ? `, with the offsets of ${pluralize(restored.groups, 'group')}.` : '.') +
+    ` ${describeLoss(restored)}` +
     sentence(restored.restored_queues, 'These queues and webhooks have their progress back') +
     sentence(restored.continued_queues, 'These are newer than the restore point, and skip its events unless they are not due yet') +
     sentence(restored.missing_queues, 'These were deleted, and are not recreated')

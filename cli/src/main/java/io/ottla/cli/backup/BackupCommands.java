@@ -127,10 +127,12 @@ public final class BackupCommands {
       table.print(console());
       listing.clusters().forEach(entry -> printDamage(nameOf(entry, listing), entry.damage()));
       if (!listing.deletedTopics().isEmpty()) {
-        Table deleted = new Table("CLUSTER", "DELETED TOPIC", "DELETED AT");
+        Table deleted = new Table("CLUSTER", "DELETED TOPIC", "ID", "DELETED AT");
         listing
             .deletedTopics()
-            .forEach(topic -> deleted.addRow(topic.cluster(), topic.name(), topic.deletedAt()));
+            .forEach(
+                topic ->
+                    deleted.addRow(topic.cluster(), topic.name(), topic.id(), topic.deletedAt()));
         console().printLine("");
         deleted.print(console());
       }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param clusters the backup of each cluster
  * @param error why the bucket could not be read, in which case the list is incomplete; otherwise
  *     null
- * @param deletedTopics the latest 100 topics that were deleted after the oldest restore point of
- *     their cluster and have not been recreated, newest first
+ * @param deletedTopics the topics that were deleted after the oldest restore point of their cluster
+ *     and have not been restored completely, newest first
  * @param json the JSON returned by the server
  */
 record BackupListing(
@@ -27,12 +27,16 @@ record BackupListing(
    *
    * @param cluster the cluster name
    * @param name the topic name
+   * @param id distinguishes the topics that have had this name
    * @param deletedAt the time of the deletion
    */
-  record DeletedTopic(String cluster, String name, Instant deletedAt) {
+  record DeletedTopic(String cluster, String name, String id, Instant deletedAt) {
     static DeletedTopic of(Fields fields) {
       return new DeletedTopic(
-          fields.text("cluster"), fields.text("name"), fields.instant("deleted_at"));
+          fields.text("cluster"),
+          fields.text("name"),
+          fields.text("topic_id"),
+          fields.instant("deleted_at"));
     }
   }
 

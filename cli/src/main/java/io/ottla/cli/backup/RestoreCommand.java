@@ -92,8 +92,8 @@ public final class RestoreCommand extends BackupSubcommand {
       names = "--topic",
       paramLabel = "TOPIC",
       description =
-          "Restore only this topic, into a running cluster. This undoes its deletion. Can be"
-              + " repeated.")
+          "Restore only this topic, into a running cluster. This undoes its deletion. Use NAME-ID"
+              + " if several topics have had the name. Can be repeated.")
   private @Nullable List<String> topics;
 
   @Option(
@@ -238,6 +238,7 @@ public final class RestoreCommand extends BackupSubcommand {
                     restored.groups() == 1 ? "group" : "groups",
                     restored.cluster(),
                     restored.time()));
+    console().printMessage(describeLoss(restored));
     printNames(
         "these queues have their unfinished jobs and dead letters again",
         restored.restoredQueues());
@@ -259,6 +260,18 @@ public final class RestoreCommand extends BackupSubcommand {
                    + " progress, even if they were cancelled or rescheduled. Repeat those changes")
                   .formatted(restored.scheduledEvents()));
     }
+  }
+
+  private static String describeLoss(RestoredBackup restored) {
+    Long events = restored.lostEvents();
+    Long jobs = restored.lostJobs();
+    if (events == null || jobs == null) {
+      return "warning: it is unknown how many later events and jobs are missing";
+    }
+    return events == 0 && jobs == 0
+        ? "no events or jobs are missing"
+        : "warning: up to %s %s and %s %s are missing"
+            .formatted(events, events == 1 ? "event" : "events", jobs, jobs == 1 ? "job" : "jobs");
   }
 
   private void printNames(String message, List<String> names) {

@@ -3,13 +3,17 @@ package io.ottla.cli.backup;
 import io.ottla.client.wire.Fields;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of a restore. The lists and counts apply only to a restore of topics. Immutable.
  *
  * @param cluster the name of the target cluster
  * @param time the time of the restore point
- * @param lost the events that any restore with {@code accept_loss} has left out
+ * @param lost the events that any restore with {@code accept_loss} has left out, and those that
+ *     restored topics are known to have had after the restore point
+ * @param lostEvents an upper bound on the events that the topics lack, or null if it is unknown
+ * @param lostJobs the same for the jobs of their queues
  * @param topics the names of the restored topics
  * @param groups the number of consumer groups whose committed offsets were restored
  * @param restoredQueues the queues and webhooks whose progress was restored
@@ -27,6 +31,8 @@ record RestoredBackup(
     String cluster,
     Instant time,
     List<EventRange> lost,
+    @Nullable Long lostEvents,
+    @Nullable Long lostJobs,
     List<String> topics,
     long groups,
     List<String> restoredQueues,
@@ -41,6 +47,8 @@ record RestoredBackup(
         fields.text("cluster"),
         fields.instant("time"),
         fields.objects("lost", EventRange::of),
+        fields.optionalNumber("lost_events"),
+        fields.optionalNumber("lost_jobs"),
         fields.texts("topics"),
         fields.count("groups"),
         fields.texts("restored_queues"),

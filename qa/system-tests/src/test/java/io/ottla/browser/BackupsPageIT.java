@@ -58,8 +58,26 @@ class BackupsPageIT {
     console.click("Restore orders");
 
     assertThat(console.text("have their progress back: billing.")).isVisible();
+    assertThat(console.text("No events or jobs are missing.")).isVisible();
     assertThat(console.button("Restore orders")).hasCount(0);
     assertThat(console.api().get("/queue/billing").expect(200).required("ready").asInt()).isOne();
+  }
+
+  @Test
+  void undoAsksForANewNameIfTheTopicWasRecreated() throws IOException, InterruptedException {
+    console.createTopic("carts");
+    console.post("/events", "{'topic':'carts','value':1}", 201);
+    console.post("/cluster/c1/backup", "{}", 200);
+    console.api().delete("/topic/carts").expect(204);
+    console.createTopic("carts");
+    console.open("backups");
+
+    console.click("Restore carts");
+    console.field("New name").fill("carts-old");
+    console.click("Restore");
+
+    assertThat(console.text("Restored carts-old as of")).isVisible();
+    assertThat(console.text("No events or jobs are missing.")).isVisible();
   }
 
   @Test
@@ -203,8 +221,8 @@ class BackupsPageIT {
              {'object':'wal/0000000977-19d2f4e6','topic':null,'partition':null,
               'first_offset':null,'last_offset':null,'reason':'missing'}],
        'oldest_restore_point':'%1$s','newest_restore_point':'%3$s'}],
-     'deleted_topics':[{'cluster':'main','name':'orders','deleted_at':'%3$s'},
-      {'cluster':'main','name':'page-views','deleted_at':'%2$s'}]}
+     'deleted_topics':[{'cluster':'main','name':'orders','topic_id':'1','recreated':false,'deleted_at':'%3$s'},
+      {'cluster':'main','name':'page-views','topic_id':'2','recreated':true,'deleted_at':'%2$s'}]}
     """
         .formatted(hoursAgo(72), hoursAgo(40), hoursAgo(5), Instant.now());
   }
