@@ -212,7 +212,7 @@ class BackupCommandsTest {
   })
   void restoreOfTopicsReportsItsLoss(String events, String jobs, String expected) {
     String loss = "{\"lost_events\":%s,\"lost_jobs\":%s,".formatted(events, jobs);
-    shell.server.stub("POST /restore", 201, POINT.replaceFirst("\\{", loss));
+    stubRestore(POINT.replaceFirst("\\{", loss));
 
     assertThat(shell.run("restore", "--topic", "t").err()).contains(expected);
   }

@@ -407,8 +407,8 @@ public final class RestoreBackup {
     }
   }
 
-  private RestoreResult previewTopics(ReplayedCluster backup, RestoreRequest request, TopicHistory history)
-      throws IOException {
+  private RestoreResult previewTopics(
+      ReplayedCluster backup, RestoreRequest request, TopicHistory history) throws IOException {
     String name = request.cluster().orElse(backup.summary().cluster());
     Optional<Cluster> target = findCluster(name);
     if (target.isPresent()) {

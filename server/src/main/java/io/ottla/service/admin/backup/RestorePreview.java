@@ -1,14 +1,13 @@
 package io.ottla.service.admin.backup;
 
-import java.io.IOException;
-import java.util.Map;
 import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.state.metadata.ClusterView;
-import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
+import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,7 +24,10 @@ final class RestorePreview {
    * @throws RestoreRejectedException if the job would be rejected before it copies anything
    */
   static RestoreBackup.RestoreResult of(
-      Optional<Cluster> target, ReplayedCluster backup, RestoreBackup.RestoreRequest request, TopicHistory history)
+      Optional<Cluster> target,
+      ReplayedCluster backup,
+      RestoreBackup.RestoreRequest request,
+      TopicHistory history)
       throws IOException {
     if (target.isPresent()) {
       RestorePlan plan = RestorePlan.of(target.get(), backup, request);
