@@ -36,6 +36,21 @@ class MetadataCodecTest {
           .withMaxRecordBytes(1000);
   private static final Topic TOPIC = new Topic(ID, "liked", List.of(1, 2, 1), CONFIG, 17);
 
+  private static final String DELETE_TOPIC_JSON =
+      """
+      {"kind":"delete_topic","id":"00000000-0000-0001-0000-000000000002","expired_by_source":{"5":2},\
+      "end_offsets":[7],"fenced_until_ms":60000}\
+      """;
+
+  private static final String FINISH_RESTORE_JSON =
+      """
+      {"kind":"finish_restore","topic_ids":["00000000-0000-0001-0000-000000000002"],\
+      "queue_offsets":{"liked":[7]},"undos":[{"topic_id":"00000000-0000-0001-0000-000000000002",\
+      "complete":false,"expired_by_source":{"5":1},"added_sources":{"5":{"id":6,"topic":"old",\
+      "topic_id":"00000000-0000-0001-0000-000000000002","start_offsets":[],\
+      "scheduled_after_ms":9223372036854775807,"expired":0,"expired_at_ms":0}}}]}\
+      """;
+
   static List<MetadataCommand> commands() {
     List<MetadataCommand> commands = new ArrayList<>(pinnedCommands());
     commands.add(
@@ -124,10 +139,7 @@ class MetadataCodecTest {
             "compression.type":"zstd","max.message.bytes":"1000","retention.bytes":"1048576","segment.bytes":"4096"},\
             "replication_factor":0},"partitions":4,"first_group":2}\
             """,
-            """
-            {"kind":"delete_topic","id":"00000000-0000-0001-0000-000000000002","expired_by_source":{"5":2},\
-            "end_offsets":[7],"fenced_until_ms":60000}\
-            """,
+            DELETE_TOPIC_JSON,
             "{\"kind\":\"register_consumer\",\"group\":null,\"owner\":\"anonymous\"}",
             "{\"kind\":\"register_consumer\",\"group\":\"g1 \\\"ü\\\""
                 + " \uD83D\uDE00\",\"owner\":\"anonymous\"}",
@@ -150,13 +162,7 @@ class MetadataCodecTest {
             "{\"kind\":\"set_limits\",\"limits\":{\"by_kind\":{\"queues\":5}}}",
             "{\"kind\":\"allocate_producer_ids\",\"count\":100}",
             "{\"kind\":\"begin_restore\",\"topics\":[]}",
-            """
-            {"kind":"finish_restore","topic_ids":["00000000-0000-0001-0000-000000000002"],\
-            "queue_offsets":{"liked":[7]},"undos":[{"topic_id":"00000000-0000-0001-0000-000000000002",\
-            "complete":false,"expired_by_source":{"5":1},"added_sources":{"5":{"id":6,"topic":"old",\
-            "topic_id":"00000000-0000-0001-0000-000000000002","start_offsets":[],\
-            "scheduled_after_ms":9223372036854775807,"expired":0,"expired_at_ms":0}}}]}\
-            """,
+            FINISH_RESTORE_JSON,
             "{\"kind\":\"abandon_restore\",\"topic_id\":\"00000000-0000-0001-0000-000000000002\"}",
             "{\"kind\":\"replace_queue\",\"name\":\"q\",\"expected\":null,\"replacement\":null}");
   }
