@@ -4,6 +4,9 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.archive.ClusterArchive;
+import java.util.ArrayList;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.BrokerSettings;
@@ -53,7 +56,7 @@ class RewindTest {
   private final MemoryStore store = new MemoryStore();
   private final FaultyStore faulty = new FaultyStore(store);
 
-  /** Restore points are written only on demand, so the bucket does not change by itself. */
+  /** Restore points are written on demand. */
   private final BucketSettings bucket =
       BucketSettings.of(faulty).withBackupInterval(Duration.ofHours(1));
 
@@ -112,14 +115,13 @@ class RewindTest {
       String time = backUp(api);
       api.delete("/topic/t?force=true").ok(204);
       backUp(api);
-      List<String> restorePoints = restorePointKeys();
       String undo = "topics=t&at=" + time;
 
       JsonNode topics = api.restore(undo + "&dry_run=true", "{}").ok(201);
       JsonNode cluster = api.restore(rewindTo(good) + "&dry_run=true", "{}").ok(201);
       api.restore(undo + "&into=other&dry_run=true", "{}").ok(201);
 
-      assertThat(restorePointKeys()).isEqualTo(restorePoints);
+      assertThat(restorePointKinds()).containsOnly(RestorePoint.Kind.CONTINUOUS);
       api.get("/topic/t").problem(404, "topic_not_found");
       api.get("/cluster/other").problem(404, "cluster_not_found");
       assertThat(topics.toString()).contains("\"groups\":1", "\"restored_queues\":[\"q\"]");
@@ -165,6 +167,24 @@ class RewindTest {
       backUp(api);
       api.restore("topics=t&as=copy", "{}").ok(201);
       assertThat(api.get("/events?topic=copy&partition=0").ok(200).required("events")).hasSize(2);
+    }
+  }
+
+  @Test
+  @Tag("soak")
+  void rewoundClusterReadsItsOffloadedEventsAndLeavesNoLeaseToRetire() throws IOException {
+    try (var server = DamagedBucket.open(directory, TieredTopic.eagerSettings(store))) {
+      Api api = server.api();
+      createCluster(api);
+      TieredTopic topic = TieredTopic.create(api, "t").awaitOffloaded();
+      String time = backUp(api);
+      api.delete("/topic/t").ok(204);
+
+      api.restore(rewindTo(time), "{}").ok(201);
+
+      topic.awaitReadableFrom(0);
+      backUp(api);
+      await().untilAsserted(() -> assertThat(api.get("/backup/c/leases").ok(200).findValuesAsString("local")).containsExactly("true"));
     }
   }
 
@@ -425,11 +445,13 @@ class RewindTest {
     throw new CancellationException();
   }
 
-  private List<String> restorePointKeys() throws IOException {
-    return store.list("").stream()
-        .map(ObjectInfo::key)
-        .filter(key -> key.contains("/restore-point/"))
-        .toList();
+  private List<RestorePoint.Kind> restorePointKinds() throws IOException {
+    ClusterArchive archive = ClusterArchive.list(store).getFirst();
+    List<RestorePoint.Kind> kinds = new ArrayList<>();
+    for (long number = 1; number <= archive.newestNumber(); number++) {
+      kinds.add(archive.restorePoint(number).kind());
+    }
+    return kinds;
   }
 
   private static void publish(Api api, String value) {

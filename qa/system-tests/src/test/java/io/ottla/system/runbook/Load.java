@@ -213,6 +213,11 @@ final class Load implements AutoCloseable {
     return Map.copyOf(ackTimes);
   }
 
+  /** Returns the responses with which requests of the writers were rejected for good. */
+  List<Api.Reply> rejections() {
+    return List.copyOf(rejections);
+  }
+
   /** Stops the load, and returns the part of {@link #acknowledged} that a topic does not have. */
   Map<Event, Instant> findLost(String topic) throws InterruptedException, ExecutionException {
     stop();
