@@ -4,9 +4,8 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.ClusterArchive;
-import java.util.ArrayList;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.BrokerSettings;
@@ -20,7 +19,6 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
-import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -30,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -184,7 +183,11 @@ class RewindTest {
 
       topic.awaitReadableFrom(0);
       backUp(api);
-      await().untilAsserted(() -> assertThat(api.get("/backup/c/leases").ok(200).findValuesAsString("local")).containsExactly("true"));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(api.get("/backup/c/leases").ok(200).findValuesAsString("local"))
+                      .containsExactly("true"));
     }
   }
 
