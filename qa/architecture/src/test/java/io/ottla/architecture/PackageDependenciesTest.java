@@ -74,7 +74,8 @@ class PackageDependenciesTest {
           allow("state.schema", "security.authorization"),
           allow(
               "state.metadata",
-              "platform.stability platform.time state.limit state.schema storage.topic",
+              "platform.result platform.stability platform.time state.limit state.schema"
+                  + " storage.topic",
               "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",
@@ -336,7 +337,7 @@ class PackageDependenciesTest {
     "tools.jackson.core, platform.json security state cluster service.webhook"
         + " platform.yaml content http client cli",
     "tools.jackson.databind, platform.json security replication.rpc state cluster"
-        + " content.schema http testkit demo benchmarks torture",
+        + " content.schema service.admin.backup http testkit demo benchmarks torture",
     "tools.jackson.dataformat, platform.yaml http testkit"
   })
   void libraryIsUsedByExactlyTheListedPackages(String library, String users) {

@@ -88,14 +88,7 @@ final class DeploymentState implements ReplicatedState {
             validate(assignmentOf(command)).orElseGet(() -> create(requested, command.restore()));
         if (result instanceof Created(ClusterIdentity identity)
             && view.cluster(requested.clusterId()).isEmpty()) {
-          next = applyTopology(command, entry).withCluster(identity, command.kafkaPort());
-          next = command.restore().map(next::withRestore).orElse(next);
-          next =
-              command
-                  .restore()
-                  .flatMap(RestoreRecord::replaces)
-                  .map(next::withoutCluster)
-                  .orElse(next);
+          next = withCreated(identity, command, entry);
         }
       }
       case UPDATE_TOPOLOGY -> {
@@ -120,12 +113,7 @@ final class DeploymentState implements ReplicatedState {
       }
       case SET_KAFKA_PORT -> next = view.withKafkaPort(command.id(), command.kafkaPort());
       case MARK_PROVISIONED -> next = view.withProvisionedNode(command.id(), command.node());
-      case REPLACE_NODE ->
-          next =
-              view.replacements().stream()
-                      .anyMatch(replacement -> replacement.newNodeId().equals(command.id()))
-                  ? view
-                  : view.withReplacement(command.node(), command.id());
+      case REPLACE_NODE -> next = withReplacement(command);
       case UPDATE_TOKENS -> {
         String requested = command.tokens().orElseThrow();
         if (command.id().equals(DeploymentCommand.digest(view.tokens()))) {
@@ -137,6 +125,26 @@ final class DeploymentState implements ReplicatedState {
     }
     publish(next.committedAfter(view, entry.index()));
     return result;
+  }
+
+  /** Also commits the restore of the cluster, and deletes the cluster that it replaces. */
+  private DeploymentView withCreated(
+      ClusterIdentity identity, DeploymentCommand command, Entry entry) {
+    DeploymentView created =
+        applyTopology(command, entry).withCluster(identity, command.kafkaPort());
+    DeploymentView committed = command.restore().map(created::withRestore).orElse(created);
+    return command
+        .restore()
+        .flatMap(RestoreRecord::replaces)
+        .map(committed::withoutCluster)
+        .orElse(committed);
+  }
+
+  private DeploymentView withReplacement(DeploymentCommand command) {
+    return view.replacements().stream()
+            .anyMatch(replacement -> replacement.newNodeId().equals(command.id()))
+        ? view
+        : view.withReplacement(command.node(), command.id());
   }
 
   private static TopologyCommand assignmentOf(DeploymentCommand creation) {
