@@ -61,6 +61,7 @@ public final class ControllerQuorum {
   private final VoterHandover handover;
   private final VoterRestartPolicy restartPolicy;
   private final ReadBarrier readBarrier = new ReadBarrier(this::catchUp);
+  private final long createdNanos = System.nanoTime();
 
   /** At zero whenever the background thread is not running. */
   private volatile CountDownLatch stopped = new CountDownLatch(0);
@@ -71,7 +72,6 @@ public final class ControllerQuorum {
   private QuorumStatus lastReportedStatus = QuorumStatus.NONE;
   private Optional<String> loggedStaleReason = Optional.empty();
   private long lastReportedIndex;
-  private volatile long controllerSeenNanos = System.nanoTime();
   private volatile String readBarrierFailure = NO_CONTROLLER_MESSAGE;
   private volatile boolean hasCaughtUp;
   private volatile boolean closed;
@@ -172,21 +172,18 @@ public final class ControllerQuorum {
 
   /** Returns whether this node or a reachable one is the controller. Does not block. */
   public boolean isControllerReachable() {
-    return isControllerAmong(members.statuses());
-  }
-
-  private boolean isControllerAmong(Map<Integer, NodeStatus> statuses) {
     return isController()
-        || statuses.values().stream().anyMatch(status -> status.quorum().leaderTerm() > 0);
+        || members.statuses().values().stream()
+            .anyMatch(status -> status.quorum().leaderTerm() > 0);
   }
 
-  /** Returns the time since a controller was last reachable, or else since startup. */
+  /** Returns the time since this node last heard from a controller, or else since startup. */
   Duration timeWithoutController() {
-    return Duration.ofNanos(System.nanoTime() - controllerSeenNanos);
+    return members.timeSinceController().orElse(Duration.ofNanos(System.nanoTime() - createdNanos));
   }
 
   QuorumRecovery recovery() {
-    return new QuorumRecovery(this, viewCache, members, rpc);
+    return new QuorumRecovery(this, viewCache, members, rpc, config.clock());
   }
 
   /** Returns whether a recovery has fenced this node's view, and not yet provided a new one. */
@@ -245,9 +242,6 @@ public final class ControllerQuorum {
   void onStatuses(Map<Integer, NodeStatus> statuses, boolean hasChanged) {
     confirmView(statuses, System.nanoTime());
     logFreshnessChange();
-    if (isControllerAmong(statuses)) {
-      controllerSeenNanos = System.nanoTime();
-    }
     if (hasChanged
         || statuses.values().stream()
             .anyMatch(status -> !viewCache.hasApplied(status.quorum().appliedIndex()))) {

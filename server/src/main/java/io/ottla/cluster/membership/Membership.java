@@ -237,6 +237,11 @@ public final class Membership {
     return statusTracker.lastStatus(node);
   }
 
+  /** See {@link NodeStatusTracker#timeSinceController}. */
+  Optional<Duration> timeSinceController() {
+    return statusTracker.timeSinceController();
+  }
+
   void setNodeFile(NodeFile next) {
     file = next;
     statusTracker.updateMembers(next);

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -75,6 +76,9 @@ final class NodeStatusTracker implements AutoCloseable {
   private volatile List<UUID> members = List.of();
   private volatile Predicate<NodeIncarnations> isTrusted = _ -> true;
   private volatile boolean closed;
+
+  /** When a status was last requested whose node turned out to be the controller. */
+  private volatile OptionalLong controllerHeardNanos = OptionalLong.empty();
 
   /** Confined to the tracker's thread. */
   private List<String> lastReachableAddresses = List.of();
@@ -330,8 +334,21 @@ final class NodeStatusTracker implements AutoCloseable {
     var received = new ReceivedStatus(address, status, clockMs, sentNanos, nowNanos, ttlNanos);
     if (members.contains(status.uuid())) {
       statusByNode.put(status.uuid(), received);
+      if (status.quorum().leaderTerm() > 0) {
+        controllerHeardNanos = OptionalLong.of(sentNanos);
+      }
     }
     return statusByAddress.put(address, received);
+  }
+
+  /**
+   * Returns the time since this node last heard from a controller or was one. Empty if it has not
+   * since it started.
+   */
+  Optional<Duration> timeSinceController() {
+    return controllerHeardNanos.stream()
+        .mapToObj(nanos -> Duration.ofNanos(System.nanoTime() - nanos))
+        .findAny();
   }
 
   private long minTtlNanos() {

@@ -8,8 +8,14 @@ import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
 import io.ottla.replication.rpc.RpcRequest;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -38,6 +44,7 @@ public final class QuorumRecovery {
   private final DeploymentViewCache viewCache;
   private final Membership members;
   private final NodeRpc rpc;
+  private final InstantSource clock;
 
   /** Requests the facts that decide whether a recovery may start. Has no side effects. */
   @JsonTypeName("inspect_quorum")
@@ -48,15 +55,23 @@ public final class QuorumRecovery {
    *
    * @param reachableNodes the ids of the members that it reaches, including itself, sorted
    * @param isController whether a majority has just confirmed it as the controller
-   * @param viewEpoch the epoch of its view
+   * @param view the newest view that it has received; empty if it has none
    * @param minEpoch its {@link EpochFence}
+   * @param sinceControllerMs see {@link NodeStatusTracker#timeSinceController}
    */
   record Inspection(
       List<Integer> reachableNodes,
       boolean isController,
-      boolean hasView,
-      int viewEpoch,
-      int minEpoch) {}
+      Optional<DeploymentView> view,
+      int minEpoch,
+      OptionalLong sinceControllerMs) {}
+
+  /**
+   * What the inspections of all survivors have found.
+   *
+   * @param highestEpoch the highest epoch that any survivor knows
+   */
+  private record Assessment(RecoveryPlan plan, int highestEpoch) {}
 
   /** Makes a survivor fence all epochs before this one, and return its newest view. */
   @JsonTypeName("fence_quorum")
@@ -72,11 +87,16 @@ public final class QuorumRecovery {
   record BootstrapVoterRequest(DeploymentView firstView) implements RpcRequest<EmptyResponse> {}
 
   QuorumRecovery(
-      ControllerQuorum quorum, DeploymentViewCache viewCache, Membership members, NodeRpc rpc) {
+      ControllerQuorum quorum,
+      DeploymentViewCache viewCache,
+      Membership members,
+      NodeRpc rpc,
+      InstantSource clock) {
     this.quorum = quorum;
     this.viewCache = viewCache;
     this.members = members;
     this.rpc = rpc;
+    this.clock = clock;
   }
 
   void registerHandlers() {
@@ -94,9 +114,10 @@ public final class QuorumRecovery {
     return new Inspection(
         List.copyOf(members.statuses().keySet()),
         quorum.isController() && quorum.confirmLeadership(CONFIRMATION_TIMEOUT),
-        viewCache.hasApplied(DeploymentView.EMPTY.appliedIndex()),
-        viewCache.latest().history().epochNumber(),
-        viewCache.minEpoch());
+        Optional.of(viewCache.latest())
+            .filter(_ -> viewCache.hasApplied(DeploymentView.EMPTY.appliedIndex())),
+        viewCache.minEpoch(),
+        members.timeSinceController().stream().mapToLong(Duration::toMillis).findAny());
   }
 
   /**
@@ -106,8 +127,7 @@ public final class QuorumRecovery {
    * @throws CommandRejectedException if a recovery cannot start now
    */
   public RecoveryPlan plan(Set<Integer> lost) throws CommandRejectedException {
-    RecoveryPlan plan = planFor(viewCache.latest(), members.statuses().keySet());
-    var _ = inspect(plan);
+    RecoveryPlan plan = assess().plan();
     if (!lost.isEmpty()) {
       requireConfirmed(plan, lost);
     }
@@ -122,12 +142,13 @@ public final class QuorumRecovery {
    * @throws IOException if the recovery is incomplete and must be repeated
    */
   public RecoveryPlan execute(Set<Integer> lost) throws IOException, InterruptedException {
-    RecoveryPlan expected = planFor(viewCache.latest(), members.statuses().keySet());
-    int epoch = inspect(expected) + 1;
+    Assessment assessment = assess();
+    RecoveryPlan expected = assessment.plan();
+    int epoch = assessment.highestEpoch() + 1;
     requireConfirmed(expected, lost);
 
     DeploymentView base = fence(expected.survivors(), epoch);
-    RecoveryPlan plan = planFor(base, Set.copyOf(expected.survivors()));
+    RecoveryPlan plan = planFor(base, expected.survivors(), expected.lastControllerContact());
     DeploymentView firstView = plan.firstView(epoch, UUID.randomUUID());
     for (int node : plan.voters()) {
       if (plan.survivors().contains(node)) {
@@ -166,7 +187,8 @@ public final class QuorumRecovery {
     return newest;
   }
 
-  private RecoveryPlan planFor(DeploymentView base, Set<Integer> reachable) {
+  private RecoveryPlan planFor(
+      DeploymentView base, Collection<Integer> reachable, Optional<Instant> lastControllerContact) {
     List<Integer> ids =
         base.updateNodeFile(members.file()).ids().stream()
             .filter(node -> !base.topology().removed().contains(node))
@@ -174,25 +196,51 @@ public final class QuorumRecovery {
     return new RecoveryPlan(
         base,
         ids.stream().filter(reachable::contains).toList(),
-        ids.stream().filter(node -> !reachable.contains(node)).toList());
+        ids.stream().filter(node -> !reachable.contains(node)).toList(),
+        lastControllerContact);
   }
 
-  /** Checks that a recovery may start, and returns the highest epoch known to any survivor. */
-  private int inspect(RecoveryPlan plan) throws CommandRejectedException {
-    if (plan.survivors().size() < MAJORITY || !plan.survivors().contains(members.id())) {
+  /** Plans from the newest view of any survivor, and checks that a recovery may start. */
+  private Assessment assess() throws CommandRejectedException {
+    Instant startedAt = clock.instant();
+    List<Integer> survivors =
+        planFor(viewCache.latest(), members.statuses().keySet(), Optional.empty()).survivors();
+    requireSurvivors(survivors);
+    List<Inspection> inspections = new ArrayList<>();
+    for (int node : survivors) {
+      inspections.add(inspect(node, survivors));
+    }
+    DeploymentView newest =
+        inspections.stream()
+            .flatMap(inspection -> inspection.view().stream())
+            .max(Comparator.comparingLong(DeploymentView::appliedIndex))
+            .orElseThrow();
+    Optional<Instant> lastControllerContact =
+        inspections.stream()
+            .flatMapToLong(inspection -> inspection.sinceControllerMs().stream())
+            .mapToObj(startedAt::minusMillis)
+            .max(Comparator.naturalOrder());
+    RecoveryPlan plan = planFor(newest, survivors, lastControllerContact);
+    requireSurvivors(plan.survivors()); // The newest view may have removed some.
+    int viewEpoch = newest.history().epochNumber();
+    int minEpoch = inspections.stream().mapToInt(Inspection::minEpoch).max().orElseThrow();
+    // If an incomplete recovery has fenced a node, only another recovery can undo that.
+    if (minEpoch <= viewEpoch) {
+      requireLostQuorum(plan, inspections);
+    }
+    return new Assessment(plan, Math.max(minEpoch, viewEpoch));
+  }
+
+  private void requireSurvivors(List<Integer> survivors) throws CommandRejectedException {
+    if (survivors.size() < MAJORITY || !survivors.contains(members.id())) {
       throw new CommandRejectedException(
           "this node is fenced or reaches no other node, but a quorum needs two. If it is the only"
               + " one left, see ./ottla recover --help");
     }
-    List<Inspection> inspections = new ArrayList<>();
-    for (int node : plan.survivors()) {
-      inspections.add(inspect(node, plan.survivors()));
-    }
-    int viewEpoch = inspections.stream().mapToInt(Inspection::viewEpoch).max().orElseThrow();
-    int minEpoch = inspections.stream().mapToInt(Inspection::minEpoch).max().orElseThrow();
-    if (minEpoch > viewEpoch) {
-      return minEpoch; // An incomplete recovery has fenced a node, which only another can undo.
-    }
+  }
+
+  private void requireLostQuorum(RecoveryPlan plan, List<Inspection> inspections)
+      throws CommandRejectedException {
     if (inspections.stream().anyMatch(Inspection::isController)) {
       throw new CommandRejectedException("the controller quorum works and needs no recovery");
     }
@@ -207,7 +255,6 @@ public final class QuorumRecovery {
               + ELECTION_GRACE.toSeconds()
               + " seconds");
     }
-    return viewEpoch;
   }
 
   private Inspection inspect(int node, List<Integer> survivors) throws CommandRejectedException {
@@ -217,7 +264,7 @@ public final class QuorumRecovery {
     } catch (IOException e) {
       throw new CommandRejectedException("cannot inspect " + e.getMessage());
     }
-    if (!inspection.hasView()) {
+    if (inspection.view().isEmpty()) {
       throw new CommandRejectedException(
           "node %d has no copy of the quorum's state: stop it until the recovery has finished"
               .formatted(node));

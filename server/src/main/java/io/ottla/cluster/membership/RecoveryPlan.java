@@ -8,9 +8,12 @@ import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Rebuild;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -27,8 +30,14 @@ import java.util.stream.Stream;
  * @param base the newest view of any survivor
  * @param survivors the ids of the nodes that take part in the recovery, sorted; at least two
  * @param lost the ids of all other members, sorted
+ * @param lastControllerContact when a survivor last heard from a controller; empty if none has
+ *     since it started
  */
-public record RecoveryPlan(DeploymentView base, List<Integer> survivors, List<Integer> lost) {
+public record RecoveryPlan(
+    DeploymentView base,
+    List<Integer> survivors,
+    List<Integer> lost,
+    Optional<Instant> lastControllerContact) {
   /**
    * Returns the node of each new voter, with voter k at index k - 1. If only two nodes have
    * survived, the third is a lost one.
@@ -94,9 +103,7 @@ public record RecoveryPlan(DeploymentView base, List<Integer> survivors, List<In
   /** Describes for the operator what may be lost, and what remains to be repaired. */
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
-    warnings.add(
-        "changes to tokens, clusters and nodes that no surviving node has applied are undone. A"
-            + " token that was revoked just before the failure may be valid again");
+    warnings.add(describeLoss());
     if (!base.topology().movesInProgress().isEmpty()) {
       warnings.add("the broker reassignments in progress start over");
     }
@@ -128,5 +135,18 @@ public record RecoveryPlan(DeploymentView base, List<Integer> survivors, List<In
       warnings.add("the new quorum tolerates no failure until the lost nodes are replaced");
     }
     return warnings;
+  }
+
+  /** There is no upper bound: the other voters may have committed any number of entries. */
+  private String describeLoss() {
+    String contact =
+        lastControllerContact
+            .map(time -> time.truncatedTo(ChronoUnit.SECONDS))
+            .map(time -> "A surviving node last heard from a controller at " + time)
+            .orElse("No surviving node has heard from a controller since it started");
+    return "the loss is unknown. "
+        + contact
+        + ". Changes to tokens, clusters and nodes that no surviving node has received are undone,"
+        + " so a revoked token may be valid again, and a new cluster may be gone with its events";
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.cluster.placement.TopologyCommand.AddNode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -58,7 +59,8 @@ class QuorumHistoryTest {
   }
 
   private static DeploymentView recover(DeploymentView base, int epoch) {
-    return new RecoveryPlan(base, List.of(1, 2), List.of(3)).firstView(epoch, UUID.randomUUID());
+    return new RecoveryPlan(base, List.of(1, 2), List.of(3), Optional.empty())
+        .firstView(epoch, UUID.randomUUID());
   }
 
   /** Their voters would use the same directories for different Raft logs. */

@@ -8,9 +8,11 @@ import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.FreePorts;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -80,6 +82,32 @@ class QuorumRecoveryTest {
   }
 
   @Test
+  @Tag("merge")
+  void dryRunReportsAnUnknownLossAndFencesNothing() throws Exception {
+    Instant before = Instant.now().minus(HangTimeout.DURATION);
+    eventually(running.get(4).quorum()::isControllerReachable);
+    stop(1, 2, 3);
+    Instant stoppedAt = Instant.now();
+    start(3);
+    awaitMembership();
+
+    String loss = recovery(3).plan(Set.of()).warnings().getFirst();
+
+    assertThat(loss)
+        .startsWith("the loss is unknown. A surviving node last heard from a controller");
+    assertThat(Instant.parse(loss.replaceAll(".* at (\\S+Z).*", "$1")))
+        .isBetween(before, stoppedAt);
+    stop(4);
+    start(4);
+    awaitMembership();
+    assertThat(recovery(3).plan(Set.of()).warnings().getFirst())
+        .startsWith("the loss is unknown. No surviving node has heard from a controller");
+    start(1);
+    setTokens(4, "committed by the old quorum");
+    assertThat(view(4).history().epochNumber()).isZero();
+  }
+
+  @Test
   @Tag("soak")
   void nodeIsNotInSyncBeforeItsVoterHasStarted() throws Exception {
     stop(1, 2);
@@ -112,6 +140,7 @@ class QuorumRecoveryTest {
     assertThatThrownBy(() -> recovery(1).fence(List.of(3), 1))
         .hasMessageContaining("another recovery");
     assertThat(view(3).tokens()).isEqualTo("initial");
+    assertThat(recovery(4).plan(Set.of()).base().tokens()).isEqualTo("after the fence");
 
     recovery(4).execute(Set.of());
 

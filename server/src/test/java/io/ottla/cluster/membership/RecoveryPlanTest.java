@@ -12,6 +12,7 @@ import io.ottla.cluster.placement.TopologyCommand.DrainNode;
 import io.ottla.cluster.placement.TopologyCommand.MarkBootstrapped;
 import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -36,7 +37,10 @@ class RecoveryPlanTest {
   private RecoveryPlan planWithout(Integer... lostNodes) {
     List<Integer> lost = List.of(lostNodes);
     return new RecoveryPlan(
-        base, Stream.of(1, 2, 3, 4, 5, 6).filter(node -> !lost.contains(node)).toList(), lost);
+        base,
+        Stream.of(1, 2, 3, 4, 5, 6).filter(node -> !lost.contains(node)).toList(),
+        lost,
+        Optional.empty());
   }
 
   private DeploymentView recoverWithout(Integer... lostNodes) {

@@ -94,8 +94,8 @@ class LargestMessagesTest {
     add(MessageShape.of(1000).withText(1024), "placement_report list_quarantined");
     add(
         MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3).withText(1024),
-        "fetch_deployment_view submit_deployment_command fence_quorum bootstrap_voter");
-    add(MessageShape.of(NODES), "inspect_quorum");
+        "fetch_deployment_view submit_deployment_command inspect_quorum fence_quorum"
+            + " bootstrap_voter");
     addBackupMessages();
     // The pools for metadata are a ninth of the heap. The cached entries have 1 MiB in all.
     long metadataBytes = HEAP_BYTES / 9 + LIMITS.of(StateKind.SCHEMAS);
