@@ -220,6 +220,15 @@ groups:
           summary: The backup of cluster {{ $labels.cluster }} has not been scrubbed for {{ $value | humanizeDuration }}.
           description: Damage in the bucket may go unnoticed. Search the server log for "cannot check the backup".
 
+      - alert: OttlaBackupErasureOverdue
+        expr: max by (job, cluster) (ottla_backup_erasure_overdue) == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: A backup of cluster {{ $labels.cluster }} keeps deleted events beyond their deadline.
+          description: Run "ottla backup status" for the cause and the remedy.
+
       - alert: OttlaErasureOverdue
         expr: ottla_erasure_overdue_seconds > 0
         for: 5m

@@ -18,7 +18,7 @@ var ClusterDocument;
 
 /**
  * @typedef {{name: string, id: string, state: string, oldest_restore_point: ?string, newest_restore_point: ?string, lag_ms: ?number,
- *   error: ?string, checked_at: ?string, damage: ?Array<!DamagedObject>}}
+ *   error: ?string, checked_at: ?string, damage: ?Array<!DamagedObject>, erasure_warning: ?string}}
  */
 var BackupEntry;
 

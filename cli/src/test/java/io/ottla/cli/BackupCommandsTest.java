@@ -54,6 +54,18 @@ class BackupCommandsTest {
   }
 
   @Test
+  void statusWarnsOfDeletedEvents() {
+    shell.server.stub(
+        "GET /backup",
+        200,
+        """
+        {"bucket":"/b","clusters":[{"name":"c1","id":"a","state":"deleted","erasure_warning":"too old"}]}
+        """);
+
+    assertThat(shell.run("backup", "status").err()).contains("warning: c1: too old");
+  }
+
+  @Test
   void initPrintsTheWarning() {
     shell.server.stub("POST /backup/init", 200, "{\"warning\":\"it is on the same device\"}");
 

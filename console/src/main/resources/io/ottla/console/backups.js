@@ -117,6 +117,7 @@ function Backup({ backup, deletedTopics, commands }) {
     { title: isLocal(backup) ? `Cluster ${backup.name}` : `Backup ${uniqueName(backup)}`, actions },
     h(HealthStatus, { tone }, description),
     backup.error && h(Notice, { tone: 'error' }, `${capitalize(backup.error)}.`),
+    backup.erasure_warning && h(Notice, { tone: 'warning' }, capitalize(backup.erasure_warning)),
     backup.newest_restore_point && h(Stats, { stats: stats.filter(Boolean) }),
     backup.damage?.length > 0 && h(Damage, { backup }),
     backup.damage === null &&
@@ -201,18 +202,10 @@ function Leases({ backup }) {
     { name: 'state', show: ({ state }) => h(Badge, { tone: state === 'active' ? 'good' : 'warning', text: capitalize(state) }) },
     { name: 'expires', value: (lease) => timeToSecond(lease.expires_at) },
   ];
-  return [
+  return (
     leases.length > 0 &&
-      h(Rows, { label: `Leases of ${backup.name}`, columns, rows: leases, keyOf: ({ holder, state }) => `${holder}/${state}`, isShort: true }),
-    isLocal(backup) &&
-      leases.some(({ local }) => !local) &&
-      h(
-        'p',
-        { class: 'hint' },
-        'The segments of other holders are kept, including deleted events. Once one is gone for good, run ',
-        h('code', null, `ottla backup retire ${name} HOLDER`),
-      ),
-  ];
+    h(Rows, { label: `Leases of ${backup.name}`, columns, rows: leases, keyOf: ({ holder, state }) => `${holder}/${state}`, isShort: true })
+  );
 }
 
 function DeletedTopics({ backup, deletedTopics, commands }) {

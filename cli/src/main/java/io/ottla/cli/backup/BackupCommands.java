@@ -97,6 +97,11 @@ public final class BackupCommands {
       BackupListing listing = backups.status(from == null ? null : from.toString());
       print(listing.json(), () -> printTable(listing));
       console().flush();
+      for (BackupListing.Entry entry : listing.clusters()) {
+        if (entry.erasureWarning() != null) {
+          console().printMessage("warning: " + entry.name() + ": " + entry.erasureWarning());
+        }
+      }
       List<String> errors =
           Stream.concat(
                   Stream.ofNullable(listing.error()),

@@ -54,6 +54,7 @@ record BackupListing(
    * @param damage up to 1,000 objects that are known to be damaged; null if this deployment does
    *     not write the backup, and so has not looked
    * @param checkedAt when the last complete scrub ended; null if none is known
+   * @param erasureWarning why it keeps deleted events beyond their deadline; null if it does not
    */
   record Entry(
       String name,
@@ -64,7 +65,8 @@ record BackupListing(
       @Nullable Long lagMs,
       @Nullable String error,
       @Nullable List<Damage> damage,
-      @Nullable Instant checkedAt) {
+      @Nullable Instant checkedAt,
+      @Nullable String erasureWarning) {
     static Entry of(Fields fields) {
       return new Entry(
           fields.text("name"),
@@ -75,7 +77,8 @@ record BackupListing(
           fields.optionalNumber("lag_ms"),
           fields.optionalText("error"),
           fields.has("damage") ? fields.objects("damage", Damage::of) : null,
-          fields.optionalInstant("checked_at"));
+          fields.optionalInstant("checked_at"),
+          fields.optionalText("erasure_warning"));
     }
   }
 

@@ -213,6 +213,7 @@ class BackupsPageIT {
       {'name':'archive','id':'3','state':'deleted','lag_ms':null,'error':null,
        'oldest_restore_point':'%1$s','newest_restore_point':'%2$s'},
       {'name':'main','id':'1','state':'active','lag_ms':2000,'error':null,
+       'erasure_warning':'deleted events stay. Run: ottla backup retire main-1 HOLDER',
        'oldest_restore_point':'%1$s','newest_restore_point':'%4$s'},
       {'name':'staging','id':'2','state':'failing','lag_ms':18000000,'error':'access was denied',
            'checked_at':'%2$s','damage':[

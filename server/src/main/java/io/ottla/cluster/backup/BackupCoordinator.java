@@ -28,7 +28,6 @@ import org.slf4j.LoggerFactory;
  */
 final class BackupCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(BackupCoordinator.class);
-  private static final Duration MAX_PERIOD = Duration.ofDays(1);
 
   /** A failed garbage collection is retried this many times per period. */
   private static final int COLLECTION_RETRIES = 24;
@@ -54,7 +53,7 @@ final class BackupCoordinator {
   /** For how long a heartbeat or a lease shows that the cluster runs. */
   private final long validityMs;
 
-  /** The time between garbage collections, and between the snapshots of a group that changes. */
+  /** See {@link BucketSettings#collectionPeriod}. */
   private final Duration period;
 
   /** The time between announcements during a round. */
@@ -110,7 +109,7 @@ final class BackupCoordinator {
     this.lease =
         new LeaseRenewer(
             host, ClusterArchive.of(settings.bucket(), host.identity()), term, validityMs);
-    this.period = Collections.min(List.of(MAX_PERIOD, settings.backupRetention()));
+    this.period = settings.collectionPeriod();
     this.announcementInterval = Collections.min(List.of(SLOW_ROUND, settings.backupInterval()));
     this.status =
         inherited.state() == BackupStatus.State.UNKNOWN

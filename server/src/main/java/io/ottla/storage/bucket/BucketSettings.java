@@ -1,6 +1,8 @@
 package io.ottla.storage.bucket;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -20,6 +22,8 @@ public record BucketSettings(
     Optional<Duration> localRetention,
     long cacheBytes,
     Duration scrubInterval) {
+  private static final Duration MAX_COLLECTION_PERIOD = Duration.ofDays(1);
+
   /** Returns the default settings for a store. */
   public static BucketSettings of(ObjectStore store) {
     return new BucketSettings(
@@ -29,6 +33,19 @@ public record BucketSettings(
         Optional.empty(),
         1L << 30,
         Duration.ofDays(7));
+  }
+
+  /**
+   * Returns the time between garbage collections, and between the snapshots of a group that
+   * changes.
+   */
+  public Duration collectionPeriod() {
+    return Collections.min(List.of(MAX_COLLECTION_PERIOD, backupRetention));
+  }
+
+  /** Returns for how long a healthy backup may keep an event that has left the brokers' disks. */
+  public Duration erasureDelay() {
+    return backupRetention.plus(collectionPeriod().multipliedBy(2));
   }
 
   /** Returns a copy with the given time between restore points. */

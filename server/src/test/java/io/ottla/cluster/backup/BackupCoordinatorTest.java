@@ -25,6 +25,7 @@ import io.ottla.storage.bucket.FaultyStore.Request;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -110,6 +111,26 @@ class BackupCoordinatorTest {
         .matches(heartbeat -> heartbeat.expiresAtMs() > cluster.nowMs.get());
     assertThat(cluster.coordinator().status().lagMs()).isZero();
     assertBackedUp(cluster);
+  }
+
+  /** The warning of deleted events in the bucket relies on this. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3, 100})
+  void oldestRestorePointOfAHealthyBackupMeetsTheErasureDeadline(int writePercent)
+      throws IOException {
+    Random random = new Random(Seeds.current());
+    long delayMs = BucketSettings.of(store).erasureDelay().toMillis();
+
+    for (int hour = 0; hour < 12 * 24; hour++) {
+      cluster.advance(Duration.ofHours(1));
+      if (random.nextInt(100) < writePercent) {
+        cluster.writeToAll();
+      }
+      cluster.round();
+
+      RestorePoint oldest = archive.oldest(archive.newest().orElseThrow());
+      assertThat(cluster.nowMs.get() - oldest.timeMs()).isLessThanOrEqualTo(delayMs);
+    }
   }
 
   private List<BackupLease> leases() throws IOException {

@@ -117,6 +117,7 @@ class MetricsReferenceTest {
       throws IOException {
     try (var server = EmbeddedDeployment.openWithBucket(directory, new MemoryStore())) {
       server.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+      server.api().get("/backup").ok(200); // One metric needs a listing.
       MetricsPage.read(server.api()).families().forEach(families::putIfAbsent);
     }
   }

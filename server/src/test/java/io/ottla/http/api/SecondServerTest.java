@@ -189,6 +189,58 @@ class SecondServerTest {
   }
 
   @Test
+  void movedServerWarnsOfDeletedEventsUntilItsPreviousHolderIsRetired() throws IOException {
+    Duration retention = Duration.ofDays(1);
+    String holder;
+    try (var server = open(directory.resolve("before"), store, retention)) {
+      createHistory(server.api());
+      holder = lease(server.api()).get("holder").asString();
+      assertThat(erasureWarning(server.api())).isEmpty();
+    }
+    Files.move(directory.resolve("before"), directory.resolve("after"));
+
+    try (var server = open(directory.resolve("after"), store, retention)) {
+      Api api = server.api();
+      eventually(() -> assertThat(erasureWarning(api)).contains(holder, "ottla backup retire"));
+      eventually(() -> assertThat(erasureMetric(api)).endsWith(" 1.0"));
+
+      eventually(() -> api.delete("/backup/c/leases/" + holder).ok(204));
+
+      eventually(
+          () -> assertThat(erasureWarning(api) + erasureMetric(api)).matches("ottla_.* 0.0"));
+    }
+  }
+
+  @Test
+  void backupOfADeletedClusterRaisesTheMetricUntilItIsDeleted() throws IOException {
+    try (var server = open("production", store)) {
+      Api api = server.api();
+      api.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
+      api.post("/cluster/c/backup", "{}").ok(200);
+      api.delete("/cluster/c").ok(204);
+
+      eventually(() -> assertThat(erasureMetric(api)).endsWith(" 1.0"));
+      eventually(() -> assertThat(erasureWarning(api)).contains("ottla backup delete c-"));
+
+      api.delete("/backup/c?force=true").ok(204);
+      eventually(() -> assertThat(erasureMetric(api)).isEmpty());
+    }
+  }
+
+  private static String erasureWarning(Api api) {
+    return api.get("/backup").ok(200).at("/clusters/0/erasure_warning").stringValueOpt().orElse("");
+  }
+
+  private static String erasureMetric(Api api) {
+    return api.get("/metrics")
+        .text()
+        .lines()
+        .filter(line -> line.startsWith("ottla_backup_erasure_overdue{cluster=\"c\"}"))
+        .findAny()
+        .orElse("");
+  }
+
+  @Test
   void undoNeverRestoresTheEventsOfAnotherServer() throws IOException {
     Duration retention = Duration.ofDays(1);
     try (var production = open(directory.resolve("production"), store, retention)) {

@@ -102,8 +102,9 @@ public final class BackupRoutes {
       OptionalLong lagMs,
       Optional<String> error,
       Optional<List<DamageJson>> damage,
-      Optional<Instant> checkedAt) {
-    static BackupEntryJson of(BackupListing.Entry entry) {
+      Optional<Instant> checkedAt,
+      Optional<String> erasureWarning) {
+    static BackupEntryJson of(BackupListing.Entry entry, Optional<String> erasureWarning) {
       return new BackupEntryJson(
           entry.name(),
           entry.id(),
@@ -113,7 +114,8 @@ public final class BackupRoutes {
           entry.lagMs(),
           entry.error(),
           entry.damage().map(objects -> objects.stream().map(DamageJson::of).toList()),
-          entry.checkedAt());
+          entry.checkedAt(),
+          erasureWarning);
     }
   }
 
@@ -160,7 +162,15 @@ public final class BackupRoutes {
         200,
         new BackupListJson(
             listing.bucket(),
-            listing.clusters().stream().map(BackupEntryJson::of).toList(),
+            listing.clusters().stream()
+                .map(
+                    entry ->
+                        BackupEntryJson.of(
+                            entry,
+                            from.isEmpty()
+                                ? services.backups().erasureWarning(entry)
+                                : Optional.empty()))
+                .toList(),
             listing.error(),
             services.backups().restorableTopics(listing).stream()
                 .map(DeletedTopicJson::of)

@@ -8,7 +8,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Collects the metrics of backups and the bucket, without a request to it or to another node.
+ * Collects the metrics of backups and the bucket, without waiting for it or for another node.
  * Stateless.
  */
 final class BackupMetrics {
@@ -25,6 +25,11 @@ final class BackupMetrics {
               (operation, counters) ->
                   addRequests(scrape, operation.name().toLowerCase(Locale.ROOT), counters));
       backups.archivers().forEach((cluster, archiver) -> addCluster(scrape, cluster, archiver));
+      backups
+          .overdueErasures()
+          .forEach(
+              (cluster, isOverdue) ->
+                  scrape.add(Metric.BACKUP_ERASURE_OVERDUE, isOverdue, cluster));
     }
   }
 

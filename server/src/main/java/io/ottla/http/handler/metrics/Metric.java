@@ -559,6 +559,12 @@ public enum Metric {
       "[experimental] Time since all objects of the backup were last verified, or since the cluster"
           + " was created.",
       "cluster"),
+  BACKUP_ERASURE_OVERDUE(
+      GAUGE,
+      "ottla_backup_erasure_overdue",
+      "[experimental] 1 if a backup of this name keeps deleted events beyond their deadline, or for"
+          + " a previous lease holder, else 0. Up to ten minutes old.",
+      "cluster"),
   BACKUP_BARRIER_TIME(
       HISTOGRAM,
       "ottla_backup_barrier_seconds",

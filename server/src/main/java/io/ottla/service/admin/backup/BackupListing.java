@@ -1,6 +1,7 @@
 package io.ottla.service.admin.backup;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.ottla.cluster.archive.BackupLease;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.EventRange;
@@ -70,6 +71,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
    *     deployment writes the backup
    * @param damage the known damage; empty unless this deployment writes, and so checks, the backup
    * @param checkedAt when that deployment last completed a scrub
+   * @param otherLeases the leases, except that of a cluster of this deployment that writes the
+   *     backup
    */
   public record Entry(
       String name,
@@ -80,7 +83,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
       OptionalLong lagMs,
       Optional<String> error,
       Optional<List<Damage>> damage,
-      Optional<Instant> checkedAt) {}
+      Optional<Instant> checkedAt,
+      List<BackupLease> otherLeases) {}
 
   /**
    * A damaged object.
@@ -180,7 +184,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
           OptionalLong.empty(),
           Optional.empty(),
           Optional.empty(),
-          Optional.empty());
+          Optional.empty(),
+          BackupLease.list(archive));
     } catch (DamagedArchiveException e) {
       return unusableEntry(archive, State.DAMAGED, Optional.ofNullable(e.getMessage()));
     } catch (UnsupportedArchiveException e) {
@@ -198,7 +203,8 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
         OptionalLong.empty(),
         error,
         Optional.empty(),
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   /** Returns whether the bucket lacks a restore point, although the cluster has written one. */
@@ -242,7 +248,10 @@ public record BackupListing(String bucket, List<Entry> clusters, Optional<String
         state == State.DRILL ? OptionalLong.empty() : OptionalLong.of(status.lagMs()),
         error,
         isChecked ? Optional.of(listDamage(damage, cluster)) : Optional.empty(),
-        damage.checkedAt());
+        damage.checkedAt(),
+        stored.map(Entry::otherLeases).orElse(List.of()).stream()
+            .filter(lease -> !lease.isOfWriter(cluster.backup().holderId()))
+            .toList());
   }
 
   private static List<Damage> listDamage(BackupDamage damage, Cluster cluster) {

@@ -16,6 +16,7 @@ import io.ottla.storage.bucket.BucketVolume;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,13 +24,14 @@ import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Initializes the bucket, and describes its backups and the requests that change them. Runs on the
- * controller. Thread-safe.
+ * controller, except for the metrics. Thread-safe.
  */
 public final class Backups {
   private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
@@ -39,11 +41,18 @@ public final class Backups {
 
   private static final int MAX_EXTERNAL_LISTINGS = 2;
 
+  /**
+   * The age at which {@link #overdueErasures} is refreshed, unless collections are more frequent.
+   */
+  private static final Duration MAX_REFRESH_INTERVAL = Duration.ofMinutes(10);
+
   /** Separate from the bucket's permits, which a location that hangs must not use up. */
   private final Semaphore externalListings = new Semaphore(MAX_EXTERNAL_LISTINGS, true);
 
   private final Deployment deployment;
   private final Queue<RunningRequest> running = new ConcurrentLinkedQueue<>();
+  private final AtomicLong refreshAtNanos = new AtomicLong(System.nanoTime());
+  private volatile Map<String, Boolean> overdueErasures = Map.of();
 
   private record RunningRequest(String name, Supplier<BackupProgress> progress) {}
 
@@ -86,17 +95,57 @@ public final class Backups {
    */
   public ServiceResult<BackupListing> list(Optional<BucketUrl> from) {
     if (from.isEmpty()) {
-      return requireBucket()
-          .map(
-              bucket ->
-                  BackupListing.read(
-                      bucket, bucket.listings(), deployment.onlineClusters(), LIST_TIMEOUT));
+      return requireBucket().map(this::list);
     }
     var audit = AuditedOperation.begin(OperationType.BACKUP_LIST, "").with("from", from);
     try (ObjectStore store = from.get().open()) {
       return audit.end(
           ServiceResult.ok(BackupListing.read(store, externalListings, List.of(), LIST_TIMEOUT)));
     }
+  }
+
+  private BackupListing list(Bucket bucket) {
+    BackupListing listing =
+        BackupListing.read(bucket, bucket.listings(), deployment.onlineClusters(), LIST_TIMEOUT);
+    // An incomplete listing does not show that a backup has been cleaned up.
+    Map<String, Boolean> overdue =
+        new TreeMap<>(listing.error().isPresent() ? overdueErasures : Map.of());
+    for (BackupListing.Entry backup : listing.clusters()) {
+      overdue.merge(backup.name(), erasureWarning(backup).isPresent(), Boolean::logicalOr);
+    }
+    overdueErasures = Collections.unmodifiableMap(overdue);
+    return listing;
+  }
+
+  /**
+   * Returns why a backup in the configured bucket keeps deleted events beyond their deadline, if it
+   * does.
+   */
+  public Optional<String> erasureWarning(BackupListing.Entry backup) {
+    return deployment
+        .settings()
+        .bucket()
+        .map(settings -> new BucketErasure(settings.erasureDelay(), deployment.clock().instant()))
+        .flatMap(erasure -> erasure.findWarning(backup));
+  }
+
+  /**
+   * Returns, by cluster name, whether a backup had an {@link #erasureWarning} in the latest listing
+   * on this node. Empty before the first one. Does not block, but starts a listing in the
+   * background if one is due.
+   */
+  public Map<String, Boolean> overdueErasures() {
+    BucketSettings settings = deployment.settings().bucket().orElse(null);
+    long dueNanos = refreshAtNanos.get();
+    long nowNanos = System.nanoTime();
+    if (settings != null && nowNanos - dueNanos >= 0) {
+      Duration interval =
+          Collections.min(List.of(MAX_REFRESH_INTERVAL, settings.collectionPeriod()));
+      if (refreshAtNanos.compareAndSet(dueNanos, nowNanos + interval.toNanos())) {
+        Thread.startVirtualThread(() -> list(settings.bucket()));
+      }
+    }
+    return overdueErasures;
   }
 
   /**

@@ -5815,7 +5815,7 @@ components:
           type: array
           items:
             type: object
-            required: [name, id, state, oldest_restore_point, newest_restore_point, lag_ms, error, damage, checked_at]
+            required: [name, id, state, oldest_restore_point, newest_restore_point, lag_ms, error, damage, checked_at, erasure_warning]
             properties:
               name: {type: string}
               id: {type: string, format: uuid}
@@ -5832,6 +5832,10 @@ components:
               lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
               error: {type: [string, 'null']}
               checked_at: {type: [string, 'null'], format: date-time, description: When this deployment last completed a scrub of the backup}
+              erasure_warning:
+                type: [string, 'null']
+                x-stability: experimental
+                description: Why the backup keeps deleted events beyond their deadline, and the remedy. Always null outside the server's bucket.
               damage:
                 description: |
                   Up to 1,000 objects that this deployment knows to be damaged. Those that held the only copy of events name their offsets.
