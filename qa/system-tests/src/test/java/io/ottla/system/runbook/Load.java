@@ -38,7 +38,7 @@ import tools.jackson.databind.node.ObjectNode;
 final class Load implements AutoCloseable {
   static final String TOPIC = "orders";
 
-  private static final Duration PAUSE = Duration.ofMillis(400);
+  private static final Duration PAUSE = Duration.ofMillis(800);
 
   /** Half of them have a sequence, which is fewer than a partition remembers of one producer. */
   private static final int REQUESTS_PER_PRODUCER = 24;

@@ -93,6 +93,14 @@ final class Machine implements AutoCloseable {
             });
   }
 
+  /** Returns how many lines of the server's log contain a text, in all of its runs. */
+  long countLogLines(String text) throws IOException {
+    Path log = directory.resolve("server.log");
+    return Files.exists(log)
+        ? Files.readAllLines(log).stream().filter(line -> line.contains(text)).count()
+        : 0;
+  }
+
   /** Sends SIGTERM, and asserts that the server shuts down cleanly. */
   void stop() throws InterruptedException {
     process.destroy();

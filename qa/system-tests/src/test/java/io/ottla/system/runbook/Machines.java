@@ -95,14 +95,24 @@ final class Machines implements AutoCloseable {
 
   /** Starts all machines, and creates the cluster {@code main}. */
   void start(int brokers) throws IOException, InterruptedException {
+    startAll();
+    createCluster(brokers);
+  }
+
+  /** Starts all machines together, and waits until they are ready. */
+  void startAll() throws IOException {
     for (Machine machine : machines) {
       machine.start();
     }
     machines.forEach(Machine::awaitReady);
+  }
+
+  /** Creates the cluster {@code main}, and waits until its brokers are in sync. */
+  void createCluster(int brokers) throws IOException, InterruptedException {
     api()
         .post("/cluster", Api.object().put("name", "main").put("num_brokers", brokers))
         .expect(201);
-    machines.forEach(Machine::awaitReady);
+    running().forEach(Machine::awaitReady);
   }
 
   /** Runs a command of the manual against the running machines, and returns its output. */

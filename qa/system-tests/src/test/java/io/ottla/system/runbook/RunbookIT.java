@@ -1,14 +1,24 @@
 package io.ottla.system.runbook;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.testkit.BucketDirectories;
+import io.ottla.testkit.DirectoryTrees;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Follows the manual's procedures with real processes and commands, under load, and with a survivor
@@ -20,6 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 class RunbookIT {
+  private static final Pattern TIME = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z");
+
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
 
@@ -59,8 +71,265 @@ class RunbookIT {
     assertHealthyWithoutLoss();
   }
 
-  /** The command is rejected until there is a controller, and the new node has reached it. */
   private void awaitReplacement(int node) {
-    await().untilAsserted(() -> machines.ottla("ottla node replace " + node));
+    String peer = machines.get(node).settings().required("peer").asString();
+    awaitOttla("ottla node replace %d --peer %s".formatted(node, peer));
+  }
+
+  private void awaitController() {
+    awaitOttla("ottla token list");
+  }
+
+  /**
+   * Repeats a command that is rejected until nodes have found each other or elected a controller.
+   */
+  private String awaitOttla(String command) {
+    return await()
+        .until(() -> machines.tryOttla(command), result -> result.exitCode() == 0)
+        .output();
+  }
+
+  @Test
+  @Procedure("operations.md: Planned restarts")
+  void restartsOneNodeAtATime() throws Exception {
+    machines = Machines.create(directory, 3);
+    startUnderLoad(3);
+    leaveBehind(machines.get(3));
+    machines.get(3).start();
+
+    for (Machine machine : machines.all()) {
+      machines.all().forEach(Machine::awaitReady);
+      await().until(() -> !machines.ottla("ottla node list").contains("unreachable"));
+      machine.stop();
+      load.awaitProgress();
+      machine.start();
+    }
+
+    assertHealthyWithoutLoss();
+  }
+
+  @Test
+  @Procedure("operations.md: Replace a disk")
+  void replacesADisk() throws Exception {
+    machines = Machines.create(directory, 1);
+    Machine server = machines.get(1);
+    server.settings().putArray("data_dir").add("disk-1").add("disk-2").add("disk-3");
+    startUnderLoad(3);
+    machines.ottla("ottla broker stop main 3 --mode crash");
+    load.awaitProgress();
+    Path disk = server.directory().resolve("disk-2");
+    assertThat(disk.resolve("main/broker-2")).isDirectory();
+
+    server.stop();
+    DirectoryTrees.delete(disk);
+    Files.createDirectory(disk);
+    server.start();
+
+    assertHealthyWithoutLoss();
+  }
+
+  @Test
+  @Procedure("machines.md: Move a node")
+  void movesANodeToAnotherAddress() throws Exception {
+    machines = Machines.create(directory, 3);
+    startUnderLoad(3);
+    leaveBehind(machines.get(3));
+
+    Machine original = machines.get(2);
+    original.stop();
+    machines.get(3).start();
+    Machine moved = machines.addNode();
+    DirectoryTrees.copy(original.dataDirectory(), moved.dataDirectory());
+    moved.start();
+
+    assertHealthyWithoutLoss();
+  }
+
+  @Test
+  @Procedure({"machines.md: Add a node", "machines.md: Remove a node"})
+  void addsANodeAndRemovesAnother() throws Exception {
+    machines = Machines.create(directory, 3);
+    startUnderLoad(3);
+    machines.addNode().start();
+    machines.awaitHealthy();
+    leaveBehind(machines.get(3));
+
+    awaitOttla("ottla node drain 2");
+    machines.get(3).start();
+    await().until(() -> stateOf(2, machines.get(1)).equals("drained"));
+    machines.ottla("ottla node remove 2");
+    machines.get(2).stop();
+
+    assertHealthyWithoutLoss();
+  }
+
+  private static JsonNode describeNodes(Machine asked) throws IOException, InterruptedException {
+    return asked.api().get("/node").expect(200).required("nodes");
+  }
+
+  private static String stateOf(int node, Machine asked) throws IOException, InterruptedException {
+    return describeNodes(asked).required(node - 1).required("state").asString();
+  }
+
+  @Test
+  @Procedure("operations.md: Renew peer certificates")
+  void renewsPeerCertificatesAndReplacesTheirCa() throws Exception {
+    machines = Machines.create(directory, 3);
+    issueCertificates("peers", " --create-ca");
+    for (Machine machine : machines.all()) {
+      machine.settings().put("peer_tls", "peers");
+      Files.createDirectory(machine.directory().resolve("peers"));
+    }
+    installAuthorities("peers");
+    installCertificates("peers");
+    startUnderLoad(3);
+    leaveBehind(machines.get(3));
+
+    issueCertificates("peers", "");
+    installCertificates("peers");
+    issueCertificates("new-peers", " --create-ca");
+    installAuthorities("peers", "new-peers");
+    machines.get(3).start();
+    machines.get(3).awaitLive();
+    installCertificates("new-peers");
+    installAuthorities("new-peers");
+
+    machines.awaitHealthy();
+    machines.get(1).stop(); // Afterwards, it connects only to nodes that use the new files.
+    machines.get(1).start();
+    assertHealthyWithoutLoss();
+  }
+
+  private void issueCertificates(String source, String options) throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      machines.ottla(
+          "ottla certs node-%d --host 127.0.0.1 --dir %s%s".formatted(node, source, options));
+    }
+  }
+
+  private void installCertificates(String source) throws IOException {
+    for (int node = 1; node <= 3; node++) {
+      Path issued = directory.resolve(source);
+      installPeerFiles(
+          machines.get(node),
+          Map.of(
+              "node.pem", Files.readString(issued.resolve("node-%d.pem".formatted(node))),
+              "node-key.pem", Files.readString(issued.resolve("node-%d-key.pem".formatted(node)))));
+    }
+  }
+
+  private void installAuthorities(String... sources) throws IOException {
+    StringBuilder authorities = new StringBuilder();
+    for (String source : sources) {
+      authorities.append(Files.readString(directory.resolve(source).resolve("ca.pem")));
+    }
+    for (Machine machine : machines.all()) {
+      installPeerFiles(machine, Map.of("ca.pem", authorities.toString()));
+    }
+  }
+
+  /** Replaces each file atomically, and waits until a running server has loaded the set. */
+  private static void installPeerFiles(Machine machine, Map<String, String> files)
+      throws IOException {
+    long loads = machine.countLogLines("loaded certificates");
+    Path peers = machine.directory().resolve("peers");
+    for (var file : files.entrySet()) {
+      Path copy = Files.writeString(peers.resolve("copy"), file.getValue());
+      Files.move(copy, peers.resolve(file.getKey()), StandardCopyOption.ATOMIC_MOVE);
+    }
+    await()
+        .until(() -> !machine.isRunning() || machine.countLogLines("loaded certificates") > loads);
+  }
+
+  /** The cell keeps its majority. Node 4 lacks events, and both survivors lack a revocation. */
+  @Test
+  @Procedure("operations.md: Recover the controller quorum")
+  void recoversTheControllerQuorum() throws Exception {
+    startFourNodesWithoutABrokerOnNode3();
+    leaveBehind(machines.get(4));
+    awaitController();
+    machines.ottla("ottla token create leaked --role admin");
+    Path tokenFile = machines.get(1).directory().resolve(Machines.TOKEN_FILE);
+    await().until(() -> Files.readString(tokenFile).contains("leaked"));
+    machines.get(1).kill();
+    awaitController();
+    assertThat(machines.tryOttla("ottla token revoke leaked").output())
+        .contains("nodes [1, 4] have not stored the change");
+    machines.get(2).lose();
+    machines.get(3).lose();
+
+    machines.get(1).start();
+    machines.get(4).start();
+    load.awaitProgress();
+    assertThat(awaitOttla("ottla node recover-quorum"))
+        .contains("the loss is unknown", "a revoked token may be valid again", "--lost 2,3")
+        .doesNotContain("stays unavailable");
+    assertThat(describeNodes(machines.get(1)).findValuesAsString("controller"))
+        .containsOnly("false");
+    awaitOttla("ottla node recover-quorum --lost 2,3 --execute");
+    assertThat(awaitOttla("ottla token list")).contains("leaked");
+    machines.get(2).start();
+    machines.get(3).start();
+    awaitReplacement(2);
+    awaitReplacement(3);
+
+    assertHealthyWithoutLoss();
+    load.assertResentRequestsAreStored();
+  }
+
+  /** Nodes 1 to 3 are the voters. A new cluster avoids a node that is down. */
+  private void startFourNodesWithoutABrokerOnNode3() throws Exception {
+    machines = Machines.create(directory, 4);
+    machines.startAll();
+    machines.get(3).stop();
+    for (Machine machine : machines.running()) {
+      await().until(() -> stateOf(3, machine).equals("unreachable"));
+    }
+    awaitController();
+    machines.createCluster(3);
+    machines.get(3).start();
+    machines.awaitHealthy();
+    assertThat(describeNodes(machines.get(3)).required(2).required("brokers")).isEmpty();
+    load = Load.start(machines, 3);
+  }
+
+  /** The survivor is the bucket, which lags because its volume was missing. */
+  @Test
+  @Procedure("backup.md: Restore a cluster")
+  void restoresAClusterAfterTheLossOfAllDisks() throws Exception {
+    Path bucket = directory.resolve("bucket");
+    BucketDirectories.initialize(bucket);
+    machines = Machines.create(directory, 3);
+    machines.all().forEach(machine -> machine.settings().put("bucket", bucket.toString()));
+    startUnderLoad(3);
+    Set<Load.Event> backedUp = load.acknowledged().keySet();
+    machines.ottla("ottla backup now");
+    Files.delete(bucket.resolve(".ottla-bucket"));
+    load.awaitProgress();
+    for (Machine machine : machines.all()) {
+      machine.lose();
+    }
+    BucketDirectories.initialize(bucket);
+
+    machines.startAll();
+    String report = machines.ottla("ottla restore --take-over");
+
+    machines.awaitHealthy();
+    load.awaitProgress();
+    Instant restorePoint = firstTimeIn(report);
+    assertThat(load.findLost(Load.TOPIC))
+        .isNotEmpty()
+        .allSatisfy(
+            (event, ackTime) -> {
+              assertThat(backedUp).doesNotContain(event);
+              assertThat(ackTime).isAfterOrEqualTo(restorePoint);
+            });
+    load.assertResentRequestsAreStored();
+    machines.ottla("ottla backup now");
+    machines.ottla("ottla backup status");
+  }
+
+  private static Instant firstTimeIn(String output) {
+    return Instant.parse(TIME.matcher(output).results().findFirst().orElseThrow().group());
   }
 }
