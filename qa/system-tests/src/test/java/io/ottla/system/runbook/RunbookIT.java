@@ -156,8 +156,9 @@ class RunbookIT {
 
     awaitOttla("ottla node drain 2");
     machines.get(3).start();
-    await().until(() -> stateOf(2, machines.get(1)).equals("drained"));
-    machines.ottla("ottla node remove 2");
+    machines.get(3).awaitReady();
+    await().until(() -> machines.ottla("ottla node list").contains("drained"));
+    awaitOttla("ottla node remove 2");
     machines.get(2).stop();
 
     assertHealthyWithoutLoss();
