@@ -23,7 +23,8 @@ import org.slf4j.LoggerFactory;
  * may call {@link #refresh}.
  *
  * <p>Invariant: the view never regresses, even across restarts, because it is persisted before it
- * is published. A node without a persisted view accepts its first one only from an in-sync replica.
+ * is published. A node without a persisted view accepts its first one only from an in-sync replica,
+ * or from a recovery that has no quorum yet.
  */
 final class DeploymentViewCache {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentViewCache.class);
@@ -131,7 +132,7 @@ final class DeploymentViewCache {
             .filter(
                 status ->
                     status.quorum().appliedIndex() > index
-                        && (isInitialized || status.quorum().inSyncVoterSince().isPresent()))
+                        && (isInitialized || hasCurrentView(status.quorum())))
             .max(Comparator.comparingLong(status -> status.quorum().appliedIndex()))
             .flatMap(status -> peers.query(status.id(), new ViewQuery(index, false)))
             .flatMap(ViewResponse::view);
@@ -147,6 +148,11 @@ final class DeploymentViewCache {
       notifyAll();
     }
     return true;
+  }
+
+  private static boolean hasCurrentView(QuorumStatus status) {
+    return status.inSyncVoterSince().isPresent()
+        || QuorumHistory.isFirstIndexOfEpoch(status.appliedIndex());
   }
 
   /**

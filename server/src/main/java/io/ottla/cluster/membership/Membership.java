@@ -7,6 +7,7 @@ import io.ottla.replication.rpc.PeerTls;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -194,6 +196,38 @@ public final class Membership {
   /** Returns whether this node has a recent status of a member, and can call it. */
   public boolean isReachable(int node) {
     return statuses().containsKey(node) && !cannotCall(node);
+  }
+
+  /**
+   * Returns the sorted ids of the members that this node does not reach.
+   *
+   * @throws CommandRejectedException if another node reaches one of them, so that it is not lost
+   */
+  public List<Integer> findLost() throws CommandRejectedException {
+    SortedMap<Integer, NodeStatus> statuses = statuses();
+    List<Integer> lost = ids().stream().filter(node -> !statuses.containsKey(node)).toList();
+    for (NodeStatus status : statuses.values()) {
+      if (!Collections.disjoint(status.reachableNodes(), lost)) {
+        throw new CommandRejectedException(
+            "node %d reaches nodes %s, but node %d only %s: check the network, and try again"
+                .formatted(status.id(), status.reachableNodes(), id(), statuses.keySet()));
+      }
+    }
+    return lost;
+  }
+
+  /** Throws unless an operator has confirmed exactly the nodes that are unreachable. */
+  public static void requireConfirmed(List<Integer> unreachable, Set<Integer> confirmed)
+      throws CommandRejectedException {
+    if (!confirmed.equals(Set.copyOf(unreachable))) {
+      String ids = unreachable.stream().map(String::valueOf).collect(Collectors.joining(","));
+      throw new CommandRejectedException(
+          unreachable.isEmpty()
+              ? "all nodes are reachable, so none can be declared lost"
+              : "make sure that the unreachable nodes are stopped, and confirm exactly those with"
+                  + " --lost "
+                  + ids);
+    }
   }
 
   /** Returns whether this node has been unable to call a running node for several seconds. */

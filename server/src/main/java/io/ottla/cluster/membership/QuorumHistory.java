@@ -43,6 +43,11 @@ public record QuorumHistory(
     epochs = List.copyOf(epochs);
   }
 
+  /** Returns whether a view with this index is the one that a recovery has created. */
+  static boolean isFirstIndexOfEpoch(long index) {
+    return index > 0 && index % INDEXES_PER_EPOCH == 0;
+  }
+
   /** Returns the number of the current epoch, which is 0 before the first recovery. */
   int epochNumber() {
     return epochs.isEmpty() ? 0 : epochs.getLast().number();

@@ -3,6 +3,7 @@ package io.ottla.cluster.membership;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.EmptyResponse;
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.membership.RecoveryPlan.NewNode;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
 import io.ottla.replication.rpc.RpcRequest;
@@ -13,12 +14,14 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,12 +33,17 @@ import org.slf4j.LoggerFactory;
  * fenced all earlier epochs, and it is based on the newest view that any of them had by then. No
  * survivor therefore ever acts on an entry that the recovery discards. A recovery can fail at any
  * step, because the next one uses a higher epoch.
+ *
+ * <p>A single survivor is no majority. It first starts an epoch without a quorum, whose only
+ * purpose is to replace the lost nodes with new ones. They then take part in a regular recovery.
  */
 public final class QuorumRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumRecovery.class);
   private static final int MAJORITY = ClusterLayout.CELL_BROKERS / 2 + 1;
   private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration PUBLISH_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration ADMISSION_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration ADMISSION_POLL_INTERVAL = Duration.ofMillis(50);
 
   /** How long a reachable majority of voters may take to elect a controller. */
   private static final Duration ELECTION_GRACE = Duration.ofSeconds(15);
@@ -129,7 +137,7 @@ public final class QuorumRecovery {
   public RecoveryPlan plan(Set<Integer> lost) throws CommandRejectedException {
     RecoveryPlan plan = assess().plan();
     if (!lost.isEmpty()) {
-      requireConfirmed(plan, lost);
+      Membership.requireConfirmed(plan.lost(), lost);
     }
     return plan;
   }
@@ -145,21 +153,60 @@ public final class QuorumRecovery {
     Assessment assessment = assess();
     RecoveryPlan expected = assessment.plan();
     int epoch = assessment.highestEpoch() + 1;
-    requireConfirmed(expected, lost);
+    Membership.requireConfirmed(expected.lost(), lost);
+    if (expected.replacements().isEmpty()) {
+      return recover(expected.survivors(), epoch, expected.lastControllerContact());
+    }
+    admitReplacements(expected, epoch);
+    var _ = recover(members.ids(), epoch + 1, Optional.empty());
+    return expected;
+  }
 
+  /** Blocks until the new nodes are members, and have the first view of this epoch. */
+  private void admitReplacements(RecoveryPlan expected, int epoch)
+      throws IOException, InterruptedException {
     DeploymentView base = fence(expected.survivors(), epoch);
-    RecoveryPlan plan = planFor(base, expected.survivors(), expected.lastControllerContact());
+    DeploymentView firstView =
+        new RecoveryPlan(
+                base,
+                expected.survivors(),
+                expected.lost(),
+                expected.lastControllerContact(),
+                expected.replacements())
+            .firstView(epoch, UUID.randomUUID());
+    publish(firstView);
+    long deadlineNanos = System.nanoTime() + ADMISSION_TIMEOUT.toNanos();
+    while (members.statuses().values().stream()
+            .filter(status -> status.quorum().appliedIndex() == firstView.appliedIndex())
+            .count()
+        < members.count()) {
+      if (System.nanoTime() - deadlineNanos > 0) {
+        throw new IOException("the new nodes have not joined in time; see their logs");
+      }
+      Thread.sleep(ADMISSION_POLL_INTERVAL);
+    }
+  }
+
+  /** Makes this node act on the first view of an epoch. The others fetch it like any other. */
+  private void publish(DeploymentView firstView) throws IOException, InterruptedException {
+    viewCache.updateLatest(firstView);
+    if (!viewCache.awaitApplied(firstView.appliedIndex(), PUBLISH_TIMEOUT)) {
+      throw new IOException("this node could not apply the new view; see its log");
+    }
+  }
+
+  private RecoveryPlan recover(
+      List<Integer> survivors, int epoch, Optional<Instant> lastControllerContact)
+      throws IOException, InterruptedException {
+    DeploymentView base = fence(survivors, epoch);
+    RecoveryPlan plan = planFor(base, survivors, lastControllerContact);
     DeploymentView firstView = plan.firstView(epoch, UUID.randomUUID());
     for (int node : plan.voters()) {
       if (plan.survivors().contains(node)) {
         var _ = call(node, new BootstrapVoterRequest(firstView));
       }
     }
-    // The other nodes fetch this view like any other.
-    viewCache.updateLatest(firstView);
-    if (!viewCache.awaitApplied(firstView.appliedIndex(), PUBLISH_TIMEOUT)) {
-      throw new IOException("this node could not apply the new view; see its log");
-    }
+    publish(firstView);
     // No reassignment has this id, so the entry only shows that the new quorum can commit.
     quorum.submit(
         DeploymentCommand.updateTopology(new CancelReassignment(firstView.appliedIndex())));
@@ -193,19 +240,44 @@ public final class QuorumRecovery {
         base.updateNodeFile(members.file()).ids().stream()
             .filter(node -> !base.topology().removed().contains(node))
             .toList();
+    List<Integer> survivors = ids.stream().filter(reachable::contains).toList();
+    List<Integer> lost = ids.stream().filter(node -> !reachable.contains(node)).toList();
     return new RecoveryPlan(
         base,
-        ids.stream().filter(reachable::contains).toList(),
-        ids.stream().filter(node -> !reachable.contains(node)).toList(),
-        lastControllerContact);
+        survivors,
+        lost,
+        lastControllerContact,
+        survivors.size() < MAJORITY ? findReplacements(lost) : List.of());
+  }
+
+  /**
+   * Pairs the lost nodes with those that wait to join, in the order of the join list, from which
+   * their ids derive. Returns none unless there is exactly one for each.
+   */
+  private List<NewNode> findReplacements(List<Integer> lost) {
+    List<String> joinAddresses =
+        members.lastStatus(members.id()).map(NodeStatus::joinAddresses).orElse(List.of());
+    Map<String, UUID> waiting = members.waitingToJoinByAddress();
+    Map<UUID, String> addresses = new LinkedHashMap<>();
+    Stream.concat(joinAddresses.stream(), waiting.keySet().stream())
+        .filter(waiting::containsKey)
+        .forEach(address -> addresses.putIfAbsent(waiting.get(address), address));
+    List<NewNode> replacements = new ArrayList<>();
+    if (addresses.size() == lost.size()) {
+      addresses.forEach(
+          (uuid, address) ->
+              replacements.add(new NewNode(lost.get(replacements.size()), uuid, address)));
+    }
+    return replacements;
   }
 
   /** Plans from the newest view of any survivor, and checks that a recovery may start. */
   private Assessment assess() throws CommandRejectedException {
     Instant startedAt = clock.instant();
-    List<Integer> survivors =
-        planFor(viewCache.latest(), members.statuses().keySet(), Optional.empty()).survivors();
-    requireSurvivors(survivors);
+    RecoveryPlan localPlan =
+        planFor(viewCache.latest(), members.statuses().keySet(), Optional.empty());
+    requireSurvivors(localPlan);
+    List<Integer> survivors = localPlan.survivors();
     List<Inspection> inspections = new ArrayList<>();
     for (int node : survivors) {
       inspections.add(inspect(node, survivors));
@@ -221,7 +293,7 @@ public final class QuorumRecovery {
             .mapToObj(startedAt::minusMillis)
             .max(Comparator.naturalOrder());
     RecoveryPlan plan = planFor(newest, survivors, lastControllerContact);
-    requireSurvivors(plan.survivors()); // The newest view may have removed some.
+    requireSurvivors(plan); // The newest view may have removed some.
     int viewEpoch = newest.history().epochNumber();
     int minEpoch = inspections.stream().mapToInt(Inspection::minEpoch).max().orElseThrow();
     // If an incomplete recovery has fenced a node, only another recovery can undo that.
@@ -231,11 +303,15 @@ public final class QuorumRecovery {
     return new Assessment(plan, Math.max(minEpoch, viewEpoch));
   }
 
-  private void requireSurvivors(List<Integer> survivors) throws CommandRejectedException {
-    if (survivors.size() < MAJORITY || !survivors.contains(members.id())) {
+  private void requireSurvivors(RecoveryPlan plan) throws CommandRejectedException {
+    if (!plan.survivors().contains(members.id())) {
+      throw new CommandRejectedException("this node is fenced: use another surviving node");
+    }
+    if (plan.survivors().size() + plan.replacements().size() < MAJORITY) {
       throw new CommandRejectedException(
-          "this node is fenced or reaches no other node, but a quorum needs two. If it is the only"
-              + " one left, see ./ottla recover --help");
+          ("this node reaches no other node, but a quorum needs two. If nodes %s are lost, start"
+                  + " exactly one new node with an empty data directory for each")
+              .formatted(plan.lost()));
     }
   }
 
@@ -275,19 +351,6 @@ public final class QuorumRecovery {
               .formatted(node, inspection.reachableNodes(), members.id(), survivors));
     }
     return inspection;
-  }
-
-  private static void requireConfirmed(RecoveryPlan plan, Set<Integer> lost)
-      throws CommandRejectedException {
-    if (!lost.equals(Set.copyOf(plan.lost()))) {
-      String ids = plan.lost().stream().map(String::valueOf).collect(Collectors.joining(","));
-      throw new CommandRejectedException(
-          plan.lost().isEmpty()
-              ? "all nodes are reachable, so none can be declared lost"
-              : "make sure that the unreachable nodes are stopped, and confirm exactly those with"
-                  + " --lost "
-                  + ids);
-    }
   }
 
   private <R> R call(int node, RpcRequest<R> request) throws IOException {

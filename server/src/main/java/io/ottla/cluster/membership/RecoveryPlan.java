@@ -28,16 +28,21 @@ import java.util.stream.Stream;
  * when it returns (see {@link QuorumHistory#canAdvanceTo}).
  *
  * @param base the newest view of any survivor
- * @param survivors the ids of the nodes that take part in the recovery, sorted; at least two
+ * @param survivors the ids of the nodes that take part in the recovery, sorted
  * @param lost the ids of all other members, sorted
  * @param lastControllerContact when a survivor last heard from a controller; empty if none has
  *     since it started
+ * @param replacements a new node for each lost one if only one has survived, and otherwise none
  */
 public record RecoveryPlan(
     DeploymentView base,
     List<Integer> survivors,
     List<Integer> lost,
-    Optional<Instant> lastControllerContact) {
+    Optional<Instant> lastControllerContact,
+    List<NewNode> replacements) {
+  /** A node that waits to join at a peer address, and takes over the id of a lost node. */
+  public record NewNode(int id, UUID uuid, String address) {}
+
   /**
    * Returns the node of each new voter, with voter k at index k - 1. If only two nodes have
    * survived, the third is a lost one.
@@ -60,6 +65,9 @@ public record RecoveryPlan(
       for (int node : lost) {
         view = view.withProvisionedNode(cluster.identity().clusterId(), node);
       }
+    }
+    for (NewNode node : replacements) {
+      view = view.withReplacement(node.id(), node.uuid());
     }
     return view.withHistory(base.history().withEpoch(epoch)).committedAfter(base, index);
   }
@@ -126,12 +134,17 @@ public record RecoveryPlan(
         if (brokers.size() > 1) {
           warnings.add(
               ("brokers %s of cluster %s are on lost nodes, so their cell stays unavailable: bring"
-                      + " those nodes back, or see ./ottla recover --help")
+                      + " those nodes back, or run ./ottla node recover-cells")
                   .formatted(brokers, cluster.identity().name()));
         }
       }
     }
-    if (lost.contains(voters().getLast())) {
+    for (NewNode node : replacements) {
+      warnings.add(
+          "the new node at %s replaces node %d, which can never rejoin"
+              .formatted(node.address(), node.id()));
+    }
+    if (replacements.isEmpty() && lost.contains(voters().getLast())) {
       warnings.add("the new quorum tolerates no failure until the lost nodes are replaced");
     }
     return warnings;

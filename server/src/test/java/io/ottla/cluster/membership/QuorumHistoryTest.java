@@ -59,7 +59,7 @@ class QuorumHistoryTest {
   }
 
   private static DeploymentView recover(DeploymentView base, int epoch) {
-    return new RecoveryPlan(base, List.of(1, 2), List.of(3), Optional.empty())
+    return new RecoveryPlan(base, List.of(1, 2), List.of(3), Optional.empty(), List.of())
         .firstView(epoch, UUID.randomUUID());
   }
 

@@ -40,7 +40,8 @@ class RecoveryPlanTest {
         base,
         Stream.of(1, 2, 3, 4, 5, 6).filter(node -> !lost.contains(node)).toList(),
         lost,
-        Optional.empty());
+        Optional.empty(),
+        List.of());
   }
 
   private DeploymentView recoverWithout(Integer... lostNodes) {
