@@ -81,7 +81,7 @@ class CompletionTest {
         .map(line -> String.join(" ", Stream.of(line.split(" ", -1)).sorted().toList()))
         .containsExactly(
             "--data-dir --dev --disable-authentication --disk-reserve",
-            "--adopt --all-groups",
+            "--adopt",
             "--help --keep --nodes --url --version",
             "backup filter idle nodes producers read restart tail transact upload webhooks",
             "--connections",

@@ -10,6 +10,7 @@ import java.time.Clock;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Option;
     description = {
       "Offline disaster recovery. Reports on the data directories of a stopped server, assigns a"
           + " directory to a broker when startup would reject it, or rebuilds all replicas of a"
-          + " Raft group from a single replica.",
+          + " Raft group from the newest one. For several nodes, see ./ottla node recover-cells.",
       "Without --execute, this is a dry run that changes nothing.",
       "Stability: experimental."
     })
@@ -54,14 +55,6 @@ public final class RecoverMain implements Callable<Integer> {
 
   /** The mutually exclusive recovery modes. */
   private static final class RecoveryMode {
-    @Option(
-        names = "--standalone",
-        required = true,
-        description =
-            "Convert this node to a standalone server. Use only if all other nodes are"
-                + " permanently lost.")
-    private boolean standalone;
-
     @ArgGroup(exclusive = false)
     private @Nullable AdoptionOptions adoption;
 
@@ -78,41 +71,23 @@ public final class RecoverMain implements Callable<Integer> {
         paramLabel = "NAME",
         required = true,
         description =
-            "The cluster in which to run an unclean recovery. This is a last resort for Raft groups"
-                + " that cannot be recovered otherwise.")
+            "Recover every Raft group of this cluster that could not elect a leader at the next"
+                + " startup. Acknowledged events that no replica has are LOST; the output says what"
+                + " is known about them. If one group fails, the others are still recovered and the"
+                + " exit code is 1.")
     private String cluster;
 
-    @ArgGroup(multiplicity = "1")
-    private GroupSelection groups;
+    @Option(
+        names = "--group",
+        paramLabel = "N",
+        description = "Recover only this Raft group (0 is the metadata group).")
+    private @Nullable Integer group;
 
     @Option(
         names = "--from-broker",
         paramLabel = "B",
-        required = true,
-        description =
-            "The broker whose replica replaces all other replicas of the Raft group. Acknowledged"
-                + " events that it lacks are LOST; the output gives an upper bound on their"
-                + " number.")
-    private int sourceBroker;
-  }
-
-  /** Selects either one group or all groups that need recovery. */
-  private static final class GroupSelection {
-    @Option(
-        names = "--group",
-        paramLabel = "N",
-        required = true,
-        description = "The Raft group to recover (0 is the metadata group).")
-    private int group;
-
-    @Option(
-        names = "--all-groups",
-        required = true,
-        description =
-            "Recover, one at a time, every Raft group that could not elect a leader at the next"
-                + " startup. If one fails, the others are still recovered and the exit code"
-                + " is 1.")
-    private boolean all;
+        description = "Keep the replicas of this broker, even if another has more entries.")
+    private @Nullable Integer sourceBroker;
   }
 
   /** Options for assigning an existing directory to a broker. */
@@ -172,15 +147,13 @@ public final class RecoverMain implements Callable<Integer> {
 
   private ServiceResult<List<String>> runRecovery(
       OfflineRecovery recovery, RecoveryMode selectedMode) throws IOException {
-    if (selectedMode.standalone) {
-      return recovery.convertToStandalone(execute);
-    }
     UncleanRecoveryOptions options = selectedMode.uncleanRecovery;
     if (options != null) {
-      return options.groups.all
-          ? recovery.recoverAllGroups(options.cluster, options.sourceBroker, execute)
-          : recovery.recoverGroup(
-              options.cluster, options.groups.group, options.sourceBroker, execute);
+      OptionalInt source =
+          options.sourceBroker == null ? OptionalInt.empty() : OptionalInt.of(options.sourceBroker);
+      return options.group == null
+          ? recovery.recoverAllGroups(options.cluster, source, execute)
+          : recovery.recoverGroup(options.cluster, options.group, source, execute);
     }
     AdoptionOptions adoption = Objects.requireNonNull(selectedMode.adoption);
     return recovery.adopt(

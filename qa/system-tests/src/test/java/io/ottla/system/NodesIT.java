@@ -245,33 +245,6 @@ class NodesIT {
             });
   }
 
-  @Test
-  void recoversLastSurvivingNodeAsStandaloneServer() throws Exception {
-    try (Api api = api(1)) {
-      Writers writers = Writers.start(api, TOPIC, history, counter);
-      awaitAcks(300);
-      writers.stop();
-    }
-    assertAllNodesHaveAllEvents();
-    nodes.close();
-    TestServer survivor = new TestServer(directory.resolve("node-1"));
-    String data = survivor.dataDirectory().toString();
-
-    for (String step : List.of("--standalone", "--cluster=c1 --all-groups --from-broker=1")) {
-      List<String> options = new ArrayList<>(List.of("--data-dir", data, "--execute"));
-      options.addAll(List.of(step.split(" ", -1)));
-      TestServer.ProcessResult result = survivor.recover(options.toArray(String[]::new));
-      assertThat(result.exitCode()).as(result.output()).isZero();
-    }
-
-    try (ServerProcess standalone = survivor.start();
-        Api api = new Api(standalone.url())) {
-      TestServer.awaitReady(standalone, api);
-      assertThat(history.findViolations(TopicReader.readAll(api, TOPIC))).isEmpty();
-      api.post("/events", Api.object().put("topic", TOPIC).put("value", 1)).expect(201);
-    }
-  }
-
   private static void sendUntil(
       AtomicBoolean stopped,
       OttlaProducer producer,

@@ -45,7 +45,7 @@ class RecoverIT {
     }
 
     assertThat(recover(server).output()).contains("c1");
-    assertThat(recover(server, "--cluster", "c1", "--group", "1").exitCode()).isEqualTo(2);
+    assertThat(recover(server, "--group", "1").exitCode()).isEqualTo(2);
     TestServer.ProcessResult healthyGroup = dryRunRecovery(server, 1);
     assertThat(healthyGroup.exitCode()).isEqualTo(1);
     assertThat(healthyGroup.output()).contains("rebuild the others without data loss");
@@ -55,17 +55,14 @@ class RecoverIT {
     TestServer.ProcessResult dryRun = dryRunRecovery(server, 1);
     assertThat(dryRun.exitCode()).as(dryRun.output()).isZero();
     assertThat(dryRun.output()).contains("group 1 of cluster c1").contains("with --execute");
-    TestServer.ProcessResult conflictingOptions =
-        recover(server, "--cluster", "c1", "--group", "1", "--all-groups", "--from-broker", "1");
-    assertThat(conflictingOptions.exitCode()).as(conflictingOptions.output()).isEqualTo(2);
-    String[] allGroups = {"--cluster", "c1", "--all-groups", "--from-broker", "1"};
+    String[] allGroups = {"--cluster", "c1"};
     TestServer.ProcessResult allGroupsDryRun = recover(server, allGroups);
     assertThat(allGroupsDryRun.exitCode()).as(allGroupsDryRun.output()).isZero();
     assertThat(allGroupsDryRun.output())
         .contains("group 3 of cluster c1")
         .contains("with --execute");
     TestServer.ProcessResult unknownBroker =
-        recover(server, "--cluster", "c1", "--all-groups", "--from-broker", "9");
+        recover(server, "--cluster", "c1", "--from-broker", "9");
     assertThat(unknownBroker.exitCode()).as(unknownBroker.output()).isEqualTo(1);
     allGroups = Stream.concat(Stream.of(allGroups), Stream.of("--execute")).toArray(String[]::new);
     TestServer.ProcessResult executed = recover(server, allGroups);

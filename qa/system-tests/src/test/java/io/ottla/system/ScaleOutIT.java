@@ -160,60 +160,6 @@ class ScaleOutIT {
     }
   }
 
-  /** The first cell survives only on node 1, and the second cell only on node 2. */
-  @Test
-  void recoversStandaloneServerFromOneSurvivingBrokerPerCell() throws Exception {
-    nodes = LocalNodes.start(List.of(command(1), command(2), command(3)), TIMEOUT);
-    long eventsPerPartition;
-    try (Api api = new Api(nodes.node(1).url(), TIMEOUT)) {
-      api.post("/cluster", Api.object().put("name", "c1")).expect(201);
-      eventsPerPartition = fill(api, 6, 6_000_000);
-      Awaitility.await()
-          .atMost(TIMEOUT)
-          .until(
-              () -> api.patch("/cluster/c1", Api.object().put("num_brokers", 6)).status() == 200);
-      Awaitility.await()
-          .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThat(api.get("/node").body().findValuesAsString("in_sync"))
-                      .hasSize(6)
-                      .containsOnly("true"));
-    }
-    nodes.close();
-    TestServer survivor = new TestServer(directory.resolve("node-1"));
-    Files.move(survivor.dataDirectory().resolve("c1/broker-4"), directory.resolve("lost"));
-
-    for (String step :
-        List.of(
-            "--standalone",
-            "--log-directory=c1 --broker=5 --adopt=../node-2/data/c1/broker-5",
-            "--cluster=c1 --all-groups --from-broker=1",
-            "--cluster=c1 --all-groups --from-broker=5")) {
-      TestServer.ProcessResult result =
-          survivor.recover(("--data-dir=data --execute " + step).split(" ", -1));
-      assertThat(result.exitCode()).as(result.output()).isZero();
-    }
-
-    try (ServerProcess standalone = survivor.start();
-        Api api = new Api(standalone.url(), TIMEOUT)) {
-      TestServer.awaitReady(standalone, api);
-      for (int partition = 0; partition < 6; partition++) {
-        api.post(
-                "/events",
-                Api.object()
-                    .put("topic", "large")
-                    .put("partition", partition)
-                    .put("value", eventsPerPartition + FILLER))
-            .expect(201);
-        assertThat(verifyAndCount(api, partition)).isEqualTo(eventsPerPartition + 1);
-      }
-      String backup = directory.resolve("backup").toString();
-      api.post("/cluster/c1/backup", Api.object().put("to", backup)).expect(200);
-      api.restore("topics=large&as=again", Api.object().put("from", backup)).expect(201);
-    }
-  }
-
   private static void split(NumberedLoad load, int brokers) {
     Awaitility.await()
         .atMost(TIMEOUT)

@@ -18,13 +18,13 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.datagroup.PartitionDirectories;
-import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * Offline disaster recovery for the data directories of a stopped server. It can report their
@@ -131,11 +131,12 @@ public final class OfflineRecovery implements AutoCloseable {
    * Replaces all replicas of a group with that of one broker, and reports the events that are lost.
    *
    * @param cluster the name of the cluster
+   * @param source that broker, or empty for the one with the newest replica
    * @param execute false for a dry run
    * @return the lines to print, or an error if the group cannot be recovered
    */
   public ServiceResult<List<String>> recoverGroup(
-      String cluster, int group, int sourceBroker, boolean execute) throws IOException {
+      String cluster, int group, OptionalInt source, boolean execute) throws IOException {
     Optional<ClusterFile> clusterFile = find(cluster);
     if (clusterFile.isEmpty()) {
       return clusterNotFound(cluster);
@@ -146,22 +147,22 @@ public final class OfflineRecovery implements AutoCloseable {
     if (group < 0 || group >= ClusterLayout.groups(clusterFile.get().identity()).size()) {
       return ServiceResult.rejected(ErrorCode.BROKER_FAILED, "group " + group + " does not exist");
     }
-    return recoverOne(clusterFile.get(), group, sourceBroker, execute)
+    return recoverOne(clusterFile.get(), group, source, execute)
         .then(lines -> withSummary(lines, execute));
   }
 
   /**
-   * Recovers, one at a time, all groups that could not elect a leader at the next startup. With
-   * several cells, only the source broker's cell is considered. An unfinished recovery is completed
-   * first, because the other groups cannot be assessed until then. May be called again after an
-   * interruption.
+   * Recovers, one at a time, all groups that could not elect a leader at the next startup. An
+   * unfinished recovery is completed first, because the other groups cannot be assessed until then.
+   * May be called again after an interruption.
    *
+   * @param source the broker whose replicas are kept, or empty for the newest of each group
    * @param execute false for a dry run
    * @return the lines to print, or an error if a group needs recovery but cannot be recovered. That
    *     does not prevent the recovery of the other groups
    */
   public ServiceResult<List<String>> recoverAllGroups(
-      String cluster, int sourceBroker, boolean execute) throws IOException {
+      String cluster, OptionalInt source, boolean execute) throws IOException {
     Optional<ClusterFile> clusterFile = find(cluster);
     if (clusterFile.isEmpty()) {
       return clusterNotFound(cluster);
@@ -174,7 +175,7 @@ public final class OfflineRecovery implements AutoCloseable {
         GroupRecovery.unfinishedGroup(storage(clusterFile.get()), clusterFile.get());
     if (unfinishedGroup.isPresent()) {
       ServiceResult<List<String>> result =
-          recoverOne(clusterFile.get(), unfinishedGroup.get(), sourceBroker, execute);
+          recoverOne(clusterFile.get(), unfinishedGroup.get(), source, execute);
       if (!(result instanceof ServiceResult.Ok<List<String>>(List<String> groupLines))
           || !execute) {
         return result.then(output -> withSummary(output, execute));
@@ -182,8 +183,8 @@ public final class OfflineRecovery implements AutoCloseable {
       lines.addAll(groupLines);
     }
     boolean allRecoverable = true;
-    for (GroupSpec group : groupsToCheck(clusterFile.get().identity(), sourceBroker)) {
-      switch (recoverIfNeeded(cluster, group.number(), sourceBroker, execute)) {
+    for (GroupSpec group : ClusterLayout.groups(clusterFile.get().identity())) {
+      switch (recoverIfNeeded(cluster, group.number(), source, execute)) {
         case ServiceResult.Ok<List<String>>(List<String> groupLines) -> lines.addAll(groupLines);
         case ServiceResult.Rejected<List<String>>(ServiceError error) -> {
           allRecoverable = false;
@@ -199,60 +200,15 @@ public final class OfflineRecovery implements AutoCloseable {
             "not all groups can be recovered\n" + String.join("\n", lines));
   }
 
-  /**
-   * Converts a node of a multi-node deployment to a standalone server. May be called again after an
-   * interruption.
-   *
-   * @param execute false for a dry run
-   * @return the lines to print, or an error if the directories do not belong to a multi-node
-   *     deployment
-   */
-  public ServiceResult<List<String>> convertToStandalone(boolean execute) throws IOException {
-    Path primaryDirectory = dataDirectories.getFirst();
-    NodeFiles nodeFiles = new NodeFiles(disk, primaryDirectory);
-    Optional<NodeFile> node = nodeFiles.read().filter(NodeFile::hasDeployment);
-    if (node.isEmpty()) {
-      return ServiceResult.rejected(
-          ErrorCode.BROKER_FAILED,
-          primaryDirectory + " does not belong to a multi-node deployment");
-    }
-    List<String> lines = new ArrayList<>();
-    lines.add(
-        "%s belongs to node %d of %d."
-            .formatted(primaryDirectory, node.get().id(), node.get().ids().size()));
-    lines.add(
-        "This node becomes a standalone server, which starts without --peer and --join. Never"
-            + " restart the other nodes with their existing data.");
-    lines.add(
-        "Also run --all-groups for each cell of each cluster, to recreate all replicas from this"
-            + " node's data.");
-    if (execute) {
-      Path archiveDirectory = primaryDirectory.resolve(".former-node-" + wallClock.millis());
-      disk.createDirectories(archiveDirectory);
-      nodeFiles.moveTo(archiveDirectory);
-      lines.add("Done. The controller quorum state was moved to " + archiveDirectory + ".");
-    } else {
-      lines.add("Nothing was changed. Run again with --execute to apply.");
-    }
-    return ServiceResult.ok(lines);
-  }
-
-  private static List<GroupSpec> groupsToCheck(ClusterIdentity cluster, int broker) {
-    List<GroupSpec> allGroups = ClusterLayout.groups(cluster);
-    List<GroupSpec> cellGroups =
-        allGroups.stream().filter(group -> group.memberBrokerIds().contains(broker)).toList();
-    return cluster.usesCells() && !cellGroups.isEmpty() ? cellGroups : allGroups;
-  }
-
   private ServiceResult<List<String>> recoverIfNeeded(
-      String cluster, int group, int sourceBroker, boolean execute) throws IOException {
+      String cluster, int group, OptionalInt source, boolean execute) throws IOException {
     try {
       // Reread the file, because each recovery may change it.
       ClusterFile file =
           find(cluster)
               .orElseThrow(() -> new IOException("cluster " + cluster + " no longer exists"));
       return recovery(file, group).isNeeded()
-          ? recoverOne(file, group, sourceBroker, execute)
+          ? recoverOne(file, group, source, execute)
           : ServiceResult.ok(
               List.of(
                   title(file, group)
@@ -270,8 +226,9 @@ public final class OfflineRecovery implements AutoCloseable {
 
   /** Recovers one group, and returns its report without the final summary line. */
   private ServiceResult<List<String>> recoverOne(
-      ClusterFile file, int group, int sourceBroker, boolean execute) throws IOException {
+      ClusterFile file, int group, OptionalInt source, boolean execute) throws IOException {
     GroupRecovery recovery = recovery(file, group);
+    int sourceBroker = source.isPresent() ? source.getAsInt() : recovery.defaultSource();
     List<String> lines = new ArrayList<>();
     lines.add(title(file, group));
     lines.addAll(recovery.report());
@@ -327,8 +284,8 @@ public final class OfflineRecovery implements AutoCloseable {
   private static ServiceResult<List<String>> multiNodeError() {
     return ServiceResult.rejected(
         ErrorCode.BROKER_FAILED,
-        "these directories belong to a multi-node deployment, and recovery cannot modify the"
-            + " other nodes: if they are permanently lost, run with --standalone first");
+        "these directories belong to a multi-node deployment, which is recovered while it runs:"
+            + " start this node, and see ./ottla node recover-cells --help");
   }
 
   private static ServiceResult<List<String>> clusterNotFound(String cluster) {

@@ -39,10 +39,16 @@ final class Entries {
    *     envelope
    * @param commitIndex the leader's commit index when it created the entry, or -1 without an
    *     envelope
+   * @param wallTimeMs the leader's time when it created the entry, or empty without an envelope
    * @param nextPosition the byte position of the next entry
    */
   record EntryHeader(
-      long term, long index, OptionalLong stamp, long commitIndex, int nextPosition) {}
+      long term,
+      long index,
+      OptionalLong stamp,
+      long commitIndex,
+      OptionalLong wallTimeMs,
+      int nextPosition) {}
 
   /**
    * Criteria for an entry header, which are cheap to test before computing the checksum. All bounds
@@ -138,11 +144,14 @@ final class Entries {
           && dataBytes <= end - dataPosition) {
         ByteBuffer data = ByteBuffer.wrap(in.bytes);
         OptionalLong stamp = OptionalLong.of(data.getLong(dataPosition + Envelope.STAMP_POSITION));
+        long commitIndex = data.getLong(dataPosition + 1 + Long.BYTES);
+        long wallTimeMs = data.getLong(dataPosition + Envelope.WALL_TIME_POSITION);
         return new EntryHeader(
-            term, index, stamp, data.getLong(dataPosition + 1 + Long.BYTES), nextPosition);
+            term, index, stamp, commitIndex, OptionalLong.of(wallTimeMs), nextPosition);
       }
     }
-    return new EntryHeader(term, index, OptionalLong.empty(), -1, nextPosition);
+    return new EntryHeader(
+        term, index, OptionalLong.empty(), -1, OptionalLong.empty(), nextPosition);
   }
 
   /**

@@ -32,6 +32,7 @@ public record Envelope(
     long wallTimeMs,
     long stamp,
     ByteString payload) {
+  static final int WALL_TIME_POSITION = 25;
   static final int STAMP_POSITION = 33;
   static final int HEADER_BYTES = 41;
   static final byte VERSION = 2;

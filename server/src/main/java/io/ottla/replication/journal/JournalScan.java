@@ -5,9 +5,11 @@ import io.ottla.platform.disk.Disk.OpenMode;
 import io.ottla.platform.disk.DiskFile;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +42,27 @@ public final class JournalScan {
     this.checkpoint = checkpoint;
     this.repair = repair;
     this.segments = segments;
+  }
+
+  /**
+   * Returns when a leader wrote the last intact proposal of a journal, by that leader's clock.
+   * Modifies no files.
+   *
+   * @param lastIndex the index after which segments are ignored
+   * @return empty if the journal has no proposal, because a checkpoint covers all of them
+   */
+  public static Optional<Instant> lastProposalTime(Disk disk, Path journal, long lastIndex)
+      throws IOException {
+    for (JournalFile segment : JournalFile.list(disk, journal).reversed()) {
+      OptionalLong timeMs =
+          segment.firstIndex() <= lastIndex
+              ? SegmentScanner.scan(disk, segment).lastWallTimeMs()
+              : OptionalLong.empty();
+      if (timeMs.isPresent()) {
+        return Optional.of(Instant.ofEpochMilli(timeMs.getAsLong()));
+      }
+    }
+    return Optional.empty();
   }
 
   /**

@@ -34,6 +34,7 @@ final class SegmentScanner {
   private long term;
 
   private OptionalLong stamp = OptionalLong.empty();
+  private OptionalLong wallTimeMs = OptionalLong.empty();
 
   private SegmentScanner(JournalFile segment, byte[] bytes) {
     this.segment = segment;
@@ -69,8 +70,14 @@ final class SegmentScanner {
       term = entry.get().term();
       if (entry.get().stamp().isPresent()) {
         stamp = entry.get().stamp();
+        wallTimeMs = entry.get().wallTimeMs();
       }
     }
+  }
+
+  /** Returns when the leader wrote the last proposal before the stop position, if there is one. */
+  OptionalLong lastWallTimeMs() {
+    return wallTimeMs;
   }
 
   int stopPosition() {

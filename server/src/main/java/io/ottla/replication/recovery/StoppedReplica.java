@@ -14,6 +14,7 @@ import io.ottla.replication.journal.VoteFile;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Optional;
 import org.apache.ratis.server.protocol.TermIndex;
 
@@ -25,6 +26,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  * @param allCheckpointsCorrupt whether checkpoints exist but none is intact
  * @param hasJournal whether the journal directory exists
  * @param prefix the intact journal entries after the checkpoint
+ * @param lastProposalTime when a leader wrote the last proposal among its intact entries
  * @param watermark the broker's ack watermark for the group
  * @param term the highest term in the replica's files
  * @param isRebuildRequired whether an unfinished rebuild has deleted segments that the checkpoint
@@ -38,6 +40,7 @@ record StoppedReplica(
     boolean allCheckpointsCorrupt,
     boolean hasJournal,
     JournalPrefix prefix,
+    Optional<Instant> lastProposalTime,
     Optional<AckWatermark> watermark,
     long term,
     boolean isRebuildRequired,
@@ -60,6 +63,7 @@ record StoppedReplica(
         latestCheckpoint.isEmpty() && !store.isEmpty(),
         disk.exists(files.journal()),
         prefix,
+        JournalScan.lastProposalTime(disk, files.journal(), prefix.lastEntry().getIndex()),
         watermark,
         term,
         ReplicaRebuild.isRequired(disk, files),
@@ -77,6 +81,11 @@ record StoppedReplica(
 
   TermIndex lastEntry() {
     return prefix.lastEntry();
+  }
+
+  /** Returns the last entry that the checkpoint covers, which is known to be committed. */
+  TermIndex checkpointEntry() {
+    return checkpoint.map(Checkpoint::termIndex).orElse(TermIndex.INITIAL_VALUE);
   }
 
   /** Returns whether the replica has neither a checkpoint nor a journal entry. */

@@ -1,14 +1,16 @@
 package io.ottla.replication.recovery;
 
 import io.ottla.platform.disk.Disk;
-import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.journal.AckWatermark;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,9 +26,10 @@ import org.apache.ratis.server.protocol.TermIndex;
 public final class UncleanRecovery {
   /**
    * Exceeds the elections that the lost members can have held unnoticed. Other groups remember
-   * their terms, and would take new entries of a transaction outbox for old ones.
+   * their terms, and would take new entries of a transaction outbox for old ones. Running nodes and
+   * Kafka clients would ignore the new leader.
    */
-  private static final long SKIPPED_TERMS = 10_000;
+  public static final long SKIPPED_TERMS = 10_000;
 
   private final Disk disk;
   private final GroupSpec spec;
@@ -94,11 +97,7 @@ public final class UncleanRecovery {
           replica == null
               ? "has no directory"
               : "checkpoint: "
-                  + StoppedReplica.describe(
-                      replica
-                          .checkpoint()
-                          .map(Checkpoint::termIndex)
-                          .orElse(TermIndex.INITIAL_VALUE))
+                  + StoppedReplica.describe(replica.checkpointEntry())
                   + "; intact up to: "
                   + StoppedReplica.describe(replica.lastEntry())
                   + replica
@@ -112,6 +111,21 @@ public final class UncleanRecovery {
     }
     lines.add("  recorded as committed: " + StoppedReplica.describe(committed));
     return lines;
+  }
+
+  /**
+   * Returns the broker with the newest usable replica, compared as in a Raft election. Of equal
+   * ones, and if none is usable, it is the one with the lowest id.
+   */
+  public int newestBroker() {
+    return replicas.values().stream()
+        .filter(replica -> !replica.allCheckpointsCorrupt() && !replica.isEmpty())
+        .max(
+            Comparator.comparing((StoppedReplica replica) -> !replica.isRebuildRequired())
+                .thenComparing(StoppedReplica::lastEntry)
+                .thenComparing(StoppedReplica::brokerId, Comparator.reverseOrder()))
+        .map(StoppedReplica::brokerId)
+        .orElse(Collections.min(spec.memberBrokerIds()));
   }
 
   /**
@@ -163,27 +177,34 @@ public final class UncleanRecovery {
   /**
    * Returns human-readable lines that describe what is permanently lost if the given broker's
    * replica replaces the others.
+   *
+   * <p>Invariant: the loss is bounded only by the watermarks of a majority, which includes a member
+   * that acked any committed entry. A minority may have been stopped while the others went on.
+   *
+   * @param mayBeStale whether a directory may be an older copy, whose watermarks prove nothing
    */
-  public List<String> describeDataLoss(int sourceBrokerId) {
-    TermIndex lastEntry = replicas.get(sourceBrokerId).lastEntry();
+  public List<String> describeDataLoss(int sourceBrokerId, boolean mayBeStale) {
+    StoppedReplica source = replicas.get(sourceBrokerId);
+    TermIndex lastEntry = source.lastEntry();
     List<String> lines = new ArrayList<>();
     lines.add(
         "Every member will receive the data of broker %d up to %s."
             .formatted(sourceBrokerId, StoppedReplica.describe(lastEntry)));
-    TermIndex highest = highestKnownEntry();
-    long lostEntryCount = highest.getIndex() - lastEntry.getIndex();
-    if (lostEntryCount > 0) {
-      lines.add(
-          "DATA LOSS: entries %d to %d (%d total), which may contain acked events."
-              .formatted(lastEntry.getIndex() + 1, highest.getIndex(), lostEntryCount));
-    } else if (highest.compareTo(lastEntry) > 0) {
-      lines.add("DATA LOSS: all entries acked in term " + highest.getTerm() + ".");
-    } else {
-      lines.add("No later entry is known to have been acked.");
-    }
     lines.add(
-        "Acks are recorded with a delay of up to 100 ms, so entries acked in the last 100 ms"
-            + " may also be lost.");
+        "Its last entry from a leader is of %s."
+            .formatted(source.lastProposalTime().map(Instant::toString).orElse("an unknown time")));
+    long watermarks =
+        replicas.values().stream().filter(replica -> replica.watermark().isPresent()).count();
+    if (mayBeStale || watermarks * 2 <= spec.memberBrokerIds().size()) {
+      lines.add(
+          "DATA LOSS: unknown. Without the current ack watermarks of a majority, nothing shows what"
+              + " was acked after that entry.");
+    } else {
+      lines.add(describeBound(source));
+      lines.add(
+          "Acks are recorded with a delay, so entries acked in the last second before a crash may"
+              + " also be lost.");
+    }
     for (StoppedReplica other : replicas.values()) {
       if (other.lastEntry().compareTo(lastEntry) > 0
           && !other.allCheckpointsCorrupt()
@@ -194,6 +215,21 @@ public final class UncleanRecovery {
       }
     }
     return lines;
+  }
+
+  private String describeBound(StoppedReplica source) {
+    TermIndex highest = highestKnownEntry();
+    if (highest.compareTo(source.lastEntry()) <= 0) {
+      return "No later entry is known to have been acked.";
+    }
+    // The leader of a later term may have replaced any entry that is not known to be committed.
+    TermIndex lastKept =
+        highest.getTerm() == source.lastEntry().getTerm()
+            ? source.lastEntry()
+            : source.checkpointEntry();
+    return "DATA LOSS: at most entries %d to %d (%d total), which may contain acked events."
+        .formatted(
+            lastKept.getIndex() + 1, highest.getIndex(), highest.getIndex() - lastKept.getIndex());
   }
 
   private TermIndex highestKnownEntry() {

@@ -13,6 +13,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.journal.AckWatermarks;
 import io.ottla.service.admin.Clusters;
@@ -31,6 +32,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -189,14 +191,14 @@ class GroupRecoveryTest {
   private static ServiceResult<List<String>> recover(
       Disk disk, Path data, int group, int sourceBroker, boolean execute) throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return recovery.recoverGroup("c1", group, sourceBroker, execute);
+      return recovery.recoverGroup("c1", group, OptionalInt.of(sourceBroker), execute);
     }
   }
 
   private static ServiceResult<List<String>> recoverAll(
       Disk disk, Path data, int sourceBroker, boolean execute) throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return recovery.recoverAllGroups("c1", sourceBroker, execute);
+      return recovery.recoverAllGroups("c1", OptionalInt.of(sourceBroker), execute);
     }
   }
 
@@ -319,10 +321,78 @@ class GroupRecoveryTest {
 
     for (int group = 0; group <= 3; group++) {
       assertThat(value(recover(disk, data, group, 1, true)))
-          .contains("No later entry is known to have been acked.");
+          .anyMatch(line -> line.startsWith("DATA LOSS: unknown"));
     }
 
     assertRecovered(data, 3, 0);
+  }
+
+  @Test
+  void lossIsUnknownIfTheOnlySurvivorWasStoppedEarlier() throws IOException {
+    Instant start = Instant.now().minusSeconds(1);
+    Path data = stopThirdBrokerAndPublish();
+    disk.deleteTree(brokerDirectory(data, 1));
+    disk.deleteTree(brokerDirectory(data, 2));
+
+    List<String> plan = value(recoverFromNewest(data, false));
+
+    assertThat(plan).noneMatch(line -> line.startsWith("No later entry"));
+    assertThat(plan).filteredOn(line -> line.startsWith("DATA LOSS: unknown")).hasSize(4);
+    assertThat(plan)
+        .filteredOn(line -> line.startsWith("Its last entry from a leader is of 2"))
+        .isNotEmpty()
+        .allMatch(line -> Instant.parse(line.replaceAll(".* |\\.$", "")).isAfter(start));
+  }
+
+  @Test
+  void keepsTheNewestReplicaOfEachGroup() throws IOException {
+    Path data = stopThirdBrokerAndPublish();
+    disk.deleteTree(brokerDirectory(data, 1));
+    for (int group = 0; group <= 3; group++) {
+      disk.deleteTree(raftDirectory(data, 2, group)); // Its final checkpoints have all events.
+    }
+
+    value(recoverFromNewest(data, true));
+
+    assertRecovered(data, 3, 0);
+  }
+
+  /** Returns the data directory of a stopped cluster in which broker 3 lacks the last events. */
+  private Path stopThirdBrokerAndPublish() throws IOException {
+    Path data = Files.createDirectory(temp.resolve("data"));
+    try (var deployment = TestDeployment.open(config(data))) {
+      deployment.createCluster("c1", 3);
+      deployment.createTopic("t", 3);
+      events.publish(deployment, 20);
+      awaitAllApplied(deployment, 3);
+      value(new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH));
+      deployment.awaitReady();
+      events.publish(deployment, 20);
+      awaitAllApplied(deployment, 2);
+    }
+    return data;
+  }
+
+  private static void awaitAllApplied(TestDeployment deployment, int broker) {
+    List<Broker> brokers = deployment.deployment().onlineClusters().getFirst().brokers();
+    RaftBroker follower = brokers.get(broker - 1).raft().orElseThrow();
+    for (int group = 0; group <= 3; group++) {
+      int number = group;
+      long committed =
+          brokers.stream()
+              .flatMap(member -> member.raft().stream())
+              .mapToLong(raft -> raft.status(number).commitIndex())
+              .max()
+              .orElseThrow();
+      await().until(() -> follower.status(number).appliedIndex() >= committed);
+    }
+  }
+
+  private ServiceResult<List<String>> recoverFromNewest(Path data, boolean execute)
+      throws IOException {
+    try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
+      return recovery.recoverAllGroups("c1", OptionalInt.empty(), execute);
+    }
   }
 
   @Test

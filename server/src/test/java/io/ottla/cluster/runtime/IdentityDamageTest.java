@@ -19,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
@@ -168,7 +169,7 @@ class IdentityDamageTest {
     assertThat(leaderlessRuns).isEqualTo(1);
 
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {
-      TestDeployment.value(recovery.recoverAllGroups("c1", 2, true));
+      TestDeployment.value(recovery.recoverAllGroups("c1", OptionalInt.of(2), true));
     }
     startAndVerify(data, "after the recovery", damage);
 

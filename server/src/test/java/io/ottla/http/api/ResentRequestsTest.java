@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -250,7 +251,8 @@ class ResentRequestsTest {
 
     loseAllButAnOldReplica(replica);
     try (var recovery = OfflineRecovery.open(List.of(directory), disk, InstantSource.system())) {
-      assertThat(recovery.recoverGroup("c1", group, 1, true)).isInstanceOf(ServiceResult.Ok.class);
+      assertThat(recovery.recoverGroup("c1", group, OptionalInt.of(1), true))
+          .isInstanceOf(ServiceResult.Ok.class);
     }
     restart();
 

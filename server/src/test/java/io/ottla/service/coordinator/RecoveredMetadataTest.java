@@ -47,6 +47,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -331,7 +332,7 @@ class RecoveredMetadataTest {
     List<UUID> nodes = List.of(nodeFile.uuid(), UUID.randomUUID(), UUID.randomUUID());
     files.write(nodeFile.memberOf(UUID.randomUUID(), nodes, List.of()));
 
-    assertThat(error(recover(disk, dataDir)).detail()).contains("--standalone");
+    assertThat(error(recover(disk, dataDir)).detail()).contains("recover-cells");
   }
 
   private ConsumerFixture open() throws IOException {
@@ -378,7 +379,7 @@ class RecoveredMetadataTest {
 
   private static ServiceResult<List<String>> recover(Disk disk, Path dataDir) throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(dataDir), disk, InstantSource.system())) {
-      return recovery.recoverGroup("c1", 0, 1, true);
+      return recovery.recoverGroup("c1", 0, OptionalInt.of(1), true);
     }
   }
 

@@ -36,6 +36,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
@@ -129,7 +130,7 @@ class RecoveredPartitionTest {
   private void recoverOffline() throws IOException {
     try (var recovery =
         OfflineRecovery.open(List.of(dataDir), new SystemDisk(), InstantSource.system())) {
-      value(recovery.recoverAllGroups("c1", 1, true));
+      value(recovery.recoverAllGroups("c1", OptionalInt.of(1), true));
     }
   }
 
@@ -147,7 +148,7 @@ class RecoveredPartitionTest {
     }
     try (var recovery =
         OfflineRecovery.open(List.of(dataDir), new SystemDisk(), InstantSource.system())) {
-      value(recovery.recoverAllGroups("c1", 1, true));
+      value(recovery.recoverAllGroups("c1", OptionalInt.of(1), true));
     }
 
     try (TestDeployment deployment = TestDeployment.openWithoutCheckpoints(dataDir);

@@ -99,6 +99,13 @@ public final class GroupRecovery {
     return file.group() == spec.number() && file.sourceBroker() == sourceBroker;
   }
 
+  /** Returns the source of this group's unfinished recovery, or else its newest replica. */
+  public int defaultSource() throws IOException {
+    Optional<RecoveryFile> unfinished =
+        readRecoveryFile(storage, cluster).filter(file -> file.group() == spec.number());
+    return unfinished.isPresent() ? unfinished.get().sourceBroker() : inspect().newestBroker();
+  }
+
   /** Returns whether the group is unable to elect a leader without a recovery. */
   public boolean isNeeded() throws IOException {
     return !inspect().canElectLeader();
@@ -169,7 +176,9 @@ public final class GroupRecovery {
    * Returns human-readable lines that describe what a recovery from the given broker could lose.
    */
   public List<String> describeDataLoss(int sourceBroker) throws IOException {
-    List<String> lines = new ArrayList<>(inspect().describeDataLoss(sourceBroker));
+    // A directory that was adopted since the last start leaves a recovery pending.
+    boolean mayBeStale = cluster.lastRecovery().isPending();
+    List<String> lines = new ArrayList<>(inspect().describeDataLoss(sourceBroker, mayBeStale));
     List<String> partitions = new ArrayList<>();
     for (Path directory : partitionDirectories(validDirectories().get(sourceBroker))) {
       partitions.add(directory.getFileName().toString());

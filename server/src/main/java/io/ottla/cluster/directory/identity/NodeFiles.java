@@ -3,10 +3,8 @@ package io.ottla.cluster.directory.identity;
 import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Reads and writes the two copies of {@code node.json} in the first data directory. The copy with
@@ -17,10 +15,8 @@ public final class NodeFiles {
   public static final String QUORUM_DIRECTORY = ".nodes";
 
   /** Matches the cached view and the directories of all voter assignments. */
-  private static final Pattern QUORUM_FILE =
-      Pattern.compile(Pattern.quote(QUORUM_DIRECTORY) + "(-\\d+)?(\\.[a-z]+)?");
-
   private final List<Path> paths;
+
   private final Path quorumDirectory;
   private final Disk disk;
   private final ChecksummedJson<NodeFile> json;
@@ -52,24 +48,6 @@ public final class NodeFiles {
     NodeFile file = read().orElseGet(NodeFile::initial);
     write(file);
     return file;
-  }
-
-  /**
-   * Moves the node's membership and quorum state into an existing directory. The copies of {@code
-   * node.json} are moved last, so that an interrupted call can be resumed.
-   */
-  public void moveTo(Path directory) throws IOException {
-    List<Path> moved = new ArrayList<>(disk.list(quorumDirectory.toAbsolutePath().getParent()));
-    moved.removeIf(path -> !QUORUM_FILE.matcher(path.getFileName().toString()).matches());
-    moved.add(epochFencePath());
-    moved.addAll(paths.reversed());
-    for (Path path : moved) {
-      if (disk.exists(path)) {
-        disk.rename(path, directory.resolve(path.getFileName()));
-      }
-    }
-    disk.forceDirectory(directory);
-    disk.forceDirectory(quorumDirectory.toAbsolutePath().getParent());
   }
 
   /**
