@@ -5,12 +5,14 @@ import io.ottla.platform.concurrent.IoScheduler;
 import io.ottla.platform.disk.ResourceExhaustion;
 import io.ottla.replication.api.FailureListener;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.replication.api.JournalEnd;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.journal.AckWatermarks;
+import io.ottla.replication.journal.JournalScan;
 import io.ottla.replication.rebuild.ReplicaRebuild;
 import io.ottla.replication.rebuild.ReplicaRebuilds;
 import io.ottla.replication.replica.GroupReplica;
@@ -21,6 +23,7 @@ import io.ottla.replication.transport.LeaderBalancer;
 import io.ottla.replication.transport.LeadershipTransfer;
 import io.ottla.replication.transport.RaftBrokerConfig;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -218,6 +221,20 @@ public final class RaftBroker implements AutoCloseable {
   public ReplicaStatus status(int group) {
     HostedReplica hosted = replicas.get(group);
     return hosted == null || terminated.get() ? ReplicaStatus.ABSENT : hosted.replica().status();
+  }
+
+  /** Reads the end of a group's journal. Returns empty if the replica is not running. */
+  public Optional<JournalEnd> readJournalEnd(int group) throws IOException {
+    HostedReplica hosted = replicas.get(group);
+    ReplicaStatus status = status(group);
+    if (hosted == null || !status.running()) {
+      return Optional.empty();
+    }
+    long index = hosted.replica().journalEnd().getIndex();
+    Path journal = files(hosted.replica().spec()).journal();
+    return Optional.of(
+        new JournalEnd(
+            status.term(), index, JournalScan.lastProposalTime(config.disk(), journal, index)));
   }
 
   /**

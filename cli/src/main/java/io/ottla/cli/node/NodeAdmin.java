@@ -59,6 +59,19 @@ final class NodeAdmin {
         send(Request.post("quorum", "recover").field("lost", lost).field("execute", execute)));
   }
 
+  /**
+   * Starts to recover the cells that have lost their majority. Events that only their lost brokers
+   * had are discarded. Fails with {@code recovery_rejected} if no cell needs or allows that.
+   *
+   * @param lost the ids of all unreachable nodes, which must be stopped; may be empty for a dry run
+   * @param execute false for a dry run
+   * @return what was started, or would be
+   */
+  CellRecoveryReport recoverCells(List<Integer> lost, boolean execute) {
+    return CellRecoveryReport.of(
+        send(Request.post("cell", "recover").field("lost", lost).field("execute", execute)));
+  }
+
   /** {@return the nodes, the reassignments in progress, and the reasons why others are waiting} */
   DeploymentDescription describeDeployment() {
     return DeploymentDescription.of(send(Request.get("node")));

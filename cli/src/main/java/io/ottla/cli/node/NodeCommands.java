@@ -23,7 +23,8 @@ import picocli.CommandLine.Parameters;
       NodeCommands.NodeDrain.class,
       NodeCommands.NodeRemove.class,
       NodeCommands.NodeReplace.class,
-      NodeRecoverQuorum.class
+      NodeRecoverQuorum.class,
+      NodeRecoverCells.class
     })
 public final class NodeCommands {
   private NodeCommands() {}

@@ -46,7 +46,7 @@ final class NodeRecoverQuorum extends NodeAdminCommand {
     }
   }
 
-  private static String format(List<Integer> nodes) {
+  static String format(List<Integer> nodes) {
     return nodes.isEmpty()
         ? "none"
         : String.join(",", nodes.stream().map(String::valueOf).toList());

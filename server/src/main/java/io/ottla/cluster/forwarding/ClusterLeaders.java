@@ -23,7 +23,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
@@ -47,18 +49,23 @@ public final class ClusterLeaders implements AutoCloseable {
   private final Runnable onViewCurrent;
   private final WakeupSignal pollSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
 
-  /**
-   * The terms of the local leaders, by group number, at the start of the last successful read
-   * barrier. Null until the first one completes.
-   */
-  private volatile @Nullable Map<Integer, Long> confirmedTerms;
+  /** The last successful read barrier. Null until the first one completes. */
+  private volatile @Nullable Confirmation confirmation;
 
   private volatile boolean closed;
+
+  /**
+   * The state at the start of a read barrier.
+   *
+   * @param terms the terms of the local leaders, by group number
+   */
+  private record Confirmation(UUID historyId, Map<Integer, Long> terms) {}
 
   /**
    * Creates an instance. It does not call {@code cluster} before {@link #start}.
    *
    * @param viewPublisher receives views fetched from another node
+   * @param isRecoveryPending whether the metadata is rolled back, and not reconciled yet
    * @param localReplicas returns a reader of a data group's local replica, if there is one
    * @param onViewCurrent called when the view becomes current
    */
@@ -67,6 +74,7 @@ public final class ClusterLeaders implements AutoCloseable {
       ClusterNetwork network,
       PeerTransport transport,
       Consumer<ClusterView> viewPublisher,
+      BooleanSupplier isRecoveryPending,
       IntFunction<Optional<PartitionReader>> localReplicas,
       Runnable onViewCurrent) {
     this.cluster = cluster;
@@ -75,7 +83,8 @@ public final class ClusterLeaders implements AutoCloseable {
     this.network = network;
     this.localReplicas = localReplicas;
     network.groups().forEach(this::add);
-    this.metadataFeed = new MetadataFeed(groups.getFirst(), cluster::view, viewPublisher);
+    this.metadataFeed =
+        new MetadataFeed(groups.getFirst(), cluster::view, viewPublisher, isRecoveryPending);
   }
 
   /** Adds a group. Groups must be added in order of their numbers, by one thread at a time. */
@@ -166,16 +175,19 @@ public final class ClusterLeaders implements AutoCloseable {
 
   /** Returns whether a read barrier has succeeded since this process started. */
   public boolean hasConfirmedView() {
-    return confirmedTerms != null;
+    return confirmation != null;
   }
 
   /**
-   * Returns whether a read barrier has succeeded since each local leader was elected. If so, the
-   * view is at least as recent as any view that a previous leader acted on.
+   * Returns whether a read barrier has succeeded since each local leader was elected, and since the
+   * last recovery. If so, the view is at least as recent as any view that a previous leader acted
+   * on.
    */
   public boolean isViewCurrent() {
-    Map<Integer, Long> confirmed = confirmedTerms;
-    return confirmed != null && confirmed.entrySet().containsAll(localLeaderTerms().entrySet());
+    Confirmation confirmed = confirmation;
+    return confirmed != null
+        && confirmed.historyId().equals(cluster.historyId())
+        && confirmed.terms().entrySet().containsAll(localLeaderTerms().entrySet());
   }
 
   private Map<Integer, Long> localLeaderTerms() {
@@ -203,10 +215,10 @@ public final class ClusterLeaders implements AutoCloseable {
   }
 
   private boolean catchUp() {
-    Map<Integer, Long> terms = localLeaderTerms();
+    Confirmation attempt = new Confirmation(cluster.historyId(), localLeaderTerms());
     boolean isConfirmed = metadataFeed.catchUp();
-    if (isConfirmed && !terms.equals(confirmedTerms)) {
-      confirmedTerms = terms;
+    if (isConfirmed && !attempt.equals(confirmation)) {
+      confirmation = attempt;
       onViewCurrent.run();
     }
     return isConfirmed;

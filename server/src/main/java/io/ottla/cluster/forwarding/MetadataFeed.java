@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -30,13 +31,18 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A node long-polls the leader while the metadata keeps changing. After a poll without changes,
  * it sends nothing until the leader's node reports a newer index in its status.
+ *
+ * <p>Invariant: metadata that a recovery has rolled back is neither confirmed, propagated nor
+ * changed by other nodes until it is reconciled with the data groups.
  */
 final class MetadataFeed extends LeaderService {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);
   private static final Duration FETCH_INTERVAL = Duration.ofMillis(20);
+  private static final String RECOVERY_PENDING = "the metadata is being recovered";
 
   private final Supplier<ClusterView> view;
   private final Consumer<ClusterView> viewPublisher;
+  private final BooleanSupplier isRecoveryPending;
 
   /** A node that needs an uncached entry receives a full snapshot. */
   private final MetadataEntryCache entries = new MetadataEntryCache();
@@ -64,8 +70,10 @@ final class MetadataFeed extends LeaderService {
   MetadataFeed(
       ForwardingReplicationGroup group,
       Supplier<ClusterView> view,
-      Consumer<ClusterView> viewPublisher) {
+      Consumer<ClusterView> viewPublisher,
+      BooleanSupplier isRecoveryPending) {
     super(group);
+    this.isRecoveryPending = isRecoveryPending;
     this.view = view;
     this.viewPublisher = viewPublisher;
     dispatcher.register(MetadataChangesRequest.class, this::handleChangesRequest);
@@ -83,6 +91,9 @@ final class MetadataFeed extends LeaderService {
 
   @Override
   ProposalOutcome handleProposal(long term, ByteBuffer payload) {
+    if (isRecoveryPending.getAsBoolean()) {
+      return new ProposalOutcome.NotAppended(RECOVERY_PENDING);
+    }
     return group
         .submit(term, payload)
         .copy()
@@ -98,13 +109,16 @@ final class MetadataFeed extends LeaderService {
     } else {
       requireConfirmedLeadership();
     }
+    if (isRecoveryPending.getAsBoolean()) {
+      throw LeaderRpc.notLeader(RECOVERY_PENDING);
+    }
     ClusterView currentView = view.get();
     List<Entry> missing = new ArrayList<>();
     for (long index = request.knownVersion();
         index < currentView.appliedIndex();
-        index = missing.getLast().index()) {
+        index = currentView.appliedIndexAfter(missing.getLast().index())) {
       Entry entry = entries.after(index);
-      if (entry == null) {
+      if (entry == null || !currentView.hasSameHistoryAs(index)) {
         return new MetadataChanges(
             Optional.of(ByteBuffer.wrap(MetadataCodec.encodeView(currentView))), List.of());
       }
@@ -127,8 +141,12 @@ final class MetadataFeed extends LeaderService {
    * failure.
    */
   boolean catchUp() {
-    catchUpError =
+    Optional<ServiceError> error =
         group.confirmLeadership(System.nanoTime(), true) ? Optional.empty() : fetch(false);
+    catchUpError =
+        error.isEmpty() && isRecoveryPending.getAsBoolean()
+            ? Optional.of(ServiceError.of(ErrorCode.NOT_READY, RECOVERY_PENDING).retrySoon())
+            : error;
     return catchUpError.isEmpty();
   }
 

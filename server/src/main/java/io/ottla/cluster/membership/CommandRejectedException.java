@@ -6,7 +6,7 @@ import java.io.IOException;
 public final class CommandRejectedException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  CommandRejectedException(String reason) {
+  public CommandRejectedException(String reason) {
     super(reason);
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Placement;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -37,6 +38,11 @@ public final class ControllerClient {
    */
   public Optional<List<Integer>> placeNewCluster(int brokerCount) {
     return placement.get().placeNewCluster(brokerCount / ClusterLayout.CELL_BROKERS);
+  }
+
+  /** Implements {@link Placement#placeLostBroker} with this node's knowledge of the others. */
+  public Optional<Integer> placeLostBroker(BrokerName name, List<Integer> chosen) {
+    return placement.get().placeLostBroker(name, chosen);
   }
 
   /**

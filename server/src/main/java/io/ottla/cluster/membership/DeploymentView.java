@@ -159,6 +159,7 @@ public record DeploymentView(
         topology.reassignments().stream().filter(Reassignment::isHandingOver).toList(),
         topology.rebuilds(),
         topology.splits(),
+        topology.recoveries(),
         topology.featureLevel());
   }
 

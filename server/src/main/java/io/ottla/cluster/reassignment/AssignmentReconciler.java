@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A broker that is being rebuilt here is on standby, and its previous node leaves its
  *       directory untouched. Again, a single committed entry decides between the two.
  *   <li>A directory that has taken part in Raft is deleted only once the broker is in sync on
- *       another node.
+ *       another node. One that a recovery has fenced is quarantined instead.
  * </ul>
  */
 final class AssignmentReconciler {
@@ -115,12 +115,12 @@ final class AssignmentReconciler {
           topology.assignmentsOf(cluster.clusterId(), snapshot.cluster().brokers().size()));
     }
     boolean isConverged = departed.isEmpty();
+    isConverged &= new RecoveryBootstrap(disk, directories, context).runOnce(snapshot);
     for (BrokerName name : brokers) {
       Optional<Reassignment> reassignment = topology.reassignmentOf(name);
       if (topology.assignment(name).node() != context.localNode()) {
         isConverged &=
-            topology.hostOf(name) == context.localNode()
-                || removeDirectory(name.broker(), topology.authoritativeAssignment(name));
+            topology.hostOf(name) == context.localNode() || removeDirectory(name, topology);
       } else if (reassignment.isPresent()) {
         serveFiles(reassignment.get(), previouslyInSync.contains(name.broker()));
       }
@@ -133,6 +133,7 @@ final class AssignmentReconciler {
     return persisted.brokers().stream()
         .filter(name -> persisted.topology().hostOf(name) == context.localNode())
         .filter(name -> latest.hostOf(name) != context.localNode())
+        .filter(name -> !isFencedByRecovery(name, latest))
         .filter(
             name ->
                 latest.authoritativeAssignment(name).sinceIndex()
@@ -219,6 +220,11 @@ final class AssignmentReconciler {
                 context.localNode(), directories.assignmentState(name.broker()).sinceIndex()));
   }
 
+  private boolean isFencedByRecovery(BrokerName name, Topology topology) {
+    return topology.isFencedByRecovery(
+        name, directories.assignmentState(name.broker()).sinceIndex());
+  }
+
   private boolean isHandingOver(BrokerName name, Topology topology) {
     return topology
         .reassignmentOf(name)
@@ -275,9 +281,13 @@ final class AssignmentReconciler {
    * Deletes or renames the directory of a broker that is assigned to another node. Returns whether
    * the directory is gone.
    */
-  private boolean removeDirectory(int id, BrokerAssignment assignment) throws IOException {
+  private boolean removeDirectory(BrokerName name, Topology topology) throws IOException {
+    int id = name.broker();
+    BrokerAssignment assignment = topology.authoritativeAssignment(name);
     Path directory = directories.directory(id);
-    if (assignment.sinceIndex() == 0 && directories.assignmentState(id).sinceIndex() == 0) {
+    if (isFencedByRecovery(name, topology)) {
+      directories.quarantine(id, "replaced");
+    } else if (assignment.sinceIndex() == 0 && directories.assignmentState(id).sinceIndex() == 0) {
       // No reassignment explains the directory. A migration from a single server leaves it behind.
       directories.quarantine(id, "moved-to-node-" + assignment.node());
     } else if (context.isInSync(id) && disk.exists(directory)) {

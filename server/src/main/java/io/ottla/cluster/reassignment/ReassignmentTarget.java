@@ -145,7 +145,9 @@ final class ReassignmentTarget {
     return id > snapshot.index()
         || topology.reassignment(id).isPresent()
         || topology.rebuilds().stream().anyMatch(rebuild -> rebuild.id() == id)
-        || topology.splits().stream().anyMatch(split -> split.id() == id);
+        || topology.splits().stream().anyMatch(split -> split.id() == id)
+        || topology.recoveries().stream()
+            .anyMatch(recovery -> recovery.id() == id && !recovery.isBootstrapped());
   }
 
   private void advance(Reassignment reassignment) throws IOException, InterruptedException {

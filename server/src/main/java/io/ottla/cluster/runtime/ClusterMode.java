@@ -14,6 +14,7 @@ import io.ottla.state.transaction.Rollback;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /**
  * The operations that differ between single-node and multi-node clusters. There are no default
@@ -32,6 +33,9 @@ interface ClusterMode {
 
   /** Returns a group, wherever its leader is. Group 0 is the metadata group. */
   ReplicationGroup group(int number);
+
+  /** Returns whether the leader of the metadata group is in this process. */
+  boolean hasLocalMetadataLeader();
 
   /** Creates a data group and starts its accumulator. */
   ClusterDataGroup newDataGroup(GroupSpec spec);
@@ -64,6 +68,12 @@ interface ClusterMode {
 
   /** Returns whether there is metadata to display. It may lag behind a remote leader. */
   boolean hasView();
+
+  /** Implements {@link ServingCluster#historyId}. */
+  UUID historyId();
+
+  /** Returns how many recoveries of a cell have rolled the metadata back. Never blocks. */
+  int metadataRecoveryCount();
 
   /** Implements {@link ServingCluster#isViewCurrent} while no recovery is pending. */
   boolean isViewCurrent();

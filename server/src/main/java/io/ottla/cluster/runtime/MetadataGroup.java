@@ -131,6 +131,19 @@ final class MetadataGroup {
     return notCommitted(isInDoubt, reason);
   }
 
+  /** Replicates a command once, only in the given term, and returns whether it was applied. */
+  boolean submitInTerm(long term, MetadataCommand command, Duration timeout) {
+    try {
+      return attempt(term, command, System.nanoTime() + timeout.toNanos())
+          instanceof ReplicationGroup.ProposalOutcome.Applied;
+    } catch (TimeoutException e) {
+      return false;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
   private static ServiceResult<MetadataResult> toServiceResult(MetadataResult result) {
     return result instanceof MetadataResult.NotInitialized
         ? ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is still being created")
@@ -149,6 +162,7 @@ final class MetadataGroup {
           MetadataCommand.FinishRestore _,
           MetadataCommand.AbandonRestore _,
           MetadataCommand.PutTopics _,
+          MetadataCommand.MarkRecovery _,
           MetadataCommand.SkipIds _,
           MetadataCommand.SetBackupDamage _,
           MetadataCommand.SetBackupWriters _,

@@ -1,21 +1,20 @@
 package io.ottla.cluster.runtime;
 
+import com.google.common.collect.Lists;
+import io.ottla.cluster.api.LeaderQuery.DescribeStoredState;
+import io.ottla.cluster.api.StoredState;
+import io.ottla.cluster.api.StoredState.StoredTopic;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
-import io.ottla.state.datagroup.LeaderReplica;
-import io.ottla.state.datagroup.PartitionReplica;
-import io.ottla.state.group.model.Group;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.metadata.CleanupPolicy;
-import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionConfig;
-import io.ottla.state.partition.PartitionId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -25,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,10 +36,11 @@ import org.slf4j.LoggerFactory;
  *
  * <h2>Invariants</h2>
  *
- * A pending-recovery marker is written to {@code cluster.json} before any replica is modified.
- * While it is set, the cluster exposes no view and rejects commands, so no id is allocated and no
- * partition is dropped. The marker is cleared last, and all earlier steps can be repeated after a
- * crash.
+ * A recovery is recorded before the metadata group has a leader again: in {@code cluster.json} on a
+ * single server, and otherwise in the controller quorum. Until it is marked as complete, no view is
+ * current and the cluster rejects commands, so no id is allocated and no partition is dropped. All
+ * steps before that mark can be repeated after a crash. They are submitted in one term of a local
+ * leader, so none can follow another leader's mark.
  */
 final class MetadataRecovery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataRecovery.class);
@@ -53,163 +54,161 @@ final class MetadataRecovery implements AutoCloseable {
    */
   private static final int SKIPPED_IDS = 1_000_000;
 
-  /**
-   * A Kafka client can send any producer id. Counters above this are ignored, so that a bogus id
-   * cannot exhaust the id space.
-   */
-  private static final int MAX_PLAUSIBLE_COUNTER = 1 << 30;
-
   private final ClusterMembers members;
+  private final ClusterMode mode;
   private final GuardedClock clock;
   private final Runnable onRecovered;
   private final MetadataGroup metadata;
   private final BrokerDirectories brokerDirectories;
   private final RecurringTask task;
-  private volatile boolean isPending;
 
-  /**
-   * The value to advance the id counters to, or 0 until it is chosen. Confined to the task's
-   * thread.
-   */
-  private long skipTo;
+  /** Whether {@code cluster.json} records an incomplete recovery. */
+  private volatile boolean isPendingOnDisk;
 
-  /**
-   * A partition as stored on the leader of its data group.
-   *
-   * @param minPartitions the partition count that its topic is known to have reached
-   */
-  private record StoredPartition(int group, PartitionReplica replica, int minPartitions) {}
+  /** The value to advance the id counters to, by recovery. Confined to the task's thread. */
+  private final Map<Integer, Long> skipTargets = new HashMap<>();
 
   MetadataRecovery(
       ClusterMembers members,
-      MetadataGroup metadata,
+      ClusterMode mode,
       BrokerDirectories brokerDirectories,
       GuardedClock clock,
       Runnable onRecovered) {
     this.members = members;
+    this.mode = mode;
     this.clock = clock;
     this.onRecovered = onRecovered;
-    this.metadata = metadata;
+    this.metadata = mode.metadata();
     this.brokerDirectories = brokerDirectories;
-    this.isPending = brokerDirectories.recoveryState().isPending();
+    this.isPendingOnDisk = brokerDirectories.recoveryState().isPending();
     this.task =
-        new RecurringTask("recovery-" + members.identity().name(), RETRY_INTERVAL, this::attempt);
+        RecurringTask.onDemand("recovery-" + members.identity().name(), RETRY_INTERVAL, this::run);
   }
 
+  /** Starts the task, except on a single server that was not recovered while it was stopped. */
   void start() {
-    if (isPending) {
+    if (mode.isMultiNode() || isPendingOnDisk) {
       task.start(Thread.ofVirtual());
+    }
+  }
+
+  /** Signals that a recovery may have begun. Does not block. */
+  void wakeUp() {
+    if (isPending()) {
+      task.wakeUp();
     }
   }
 
   /** Returns whether the metadata must not be used yet. */
   boolean isPending() {
-    return isPending;
+    return isPendingOnDisk || metadata.view().completedRecoveries() < mode.metadataRecoveryCount();
   }
 
-  private void attempt() {
-    List<LeaderReplica> leaders = new ArrayList<>();
-    members.dataGroups().forEach(group -> group.localLeader().ifPresent(leaders::add));
-    if (leaders.size() < members.dataGroups().size() || metadata.leadership().isEmpty()) {
+  private Duration run() {
+    Optional<Leadership> leader = metadata.leadership();
+    if (leader.isPresent()
+        && mode.hasLocalMetadataLeader()
+        && leader.equals(metadata.leadership())
+        && isPending()
+        && members.dataGroups().stream().allMatch(group -> group.leader().isPresent())) {
+      attempt(leader.get().term(), mode.metadataRecoveryCount());
+    }
+    return RecurringTask.repeatIf(isPending());
+  }
+
+  private void attempt(long term, int number) {
+    // The identity or a split may have been lost too. Committing these entries also ensures that
+    // the view includes all earlier ones, and none that were lost.
+    List<MetadataCommand> preparation =
+        List.of(
+            new MetadataCommand.InitializeCluster(members.identity()),
+            new MetadataCommand.SplitCells(members.identity()),
+            new MetadataCommand.MarkRecovery(number, false));
+    if (!submit(term, preparation) || !isPending()) {
       return;
     }
-    if (!repairMetadata(leaders)) {
+    Optional<List<StoredState>> stored = describeDataGroups();
+    if (stored.isEmpty()) {
       return;
     }
+    ClusterView view = metadata.view();
+    long skipTo = skipTargets.computeIfAbsent(number, _ -> skipTarget(view, stored.get(), number));
+    List<MetadataCommand> repair = new ArrayList<>();
+    // Skip the ids first: replacing a topic records which producer ids may have used the old one.
+    repair.add(new MetadataCommand.SkipIds(skipTo, skipTo));
+    Lists.partition(correctedTopics(view, byTopic(stored.get())), TOPICS_PER_ENTRY)
+        .forEach(topics -> repair.add(new MetadataCommand.PutTopics(topics)));
+    repair.add(new MetadataCommand.MarkRecovery(number, true));
+    if (submit(term, repair)) {
+      complete(skipTo);
+    }
+  }
+
+  private void complete(long skippedTo) {
     try {
-      brokerDirectories.completeRecovery(skipTo);
+      brokerDirectories.completeRecovery(skippedTo);
     } catch (IOException e) {
       throw new UncheckedIOException("failed to clear the recovery marker", e);
     }
-    isPending = false;
-    task.close();
+    isPendingOnDisk = false;
     onRecovered.run();
-    LOG.info("recovery completed: cluster={} idsSkippedTo={}", members.identity().name(), skipTo);
+    LOG.info(
+        "recovery completed: cluster={} idsSkippedTo={}", members.identity().name(), skippedTo);
   }
 
-  /**
-   * Reconciles the metadata with the data groups. Returns false if a command was not committed or a
-   * leader has changed.
-   */
-  private boolean repairMetadata(List<LeaderReplica> leaders) {
-    // The identity may have been lost too. Committing this entry also ensures that the view
-    // includes all earlier ones.
-    if (!submit(new MetadataCommand.InitializeCluster(members.identity()))) {
-      return false;
-    }
-    ClusterView view = metadata.view();
-    Map<UUID, List<StoredPartition>> stored = partitionsByTopic(leaders);
-    // A broker that restarted in the meantime may have listed only some of its partitions.
+  /** Submits the commands in order. Returns false at the first that is not known to be applied. */
+  private boolean submit(long term, List<MetadataCommand> commands) {
+    return commands.stream()
+        .allMatch(command -> metadata.submitInTerm(term, command, SUBMIT_TIMEOUT));
+  }
+
+  /** Returns what each data group stores, or empty if a leader is unavailable or has changed. */
+  private Optional<List<StoredState>> describeDataGroups() {
+    List<StoredState> states = new ArrayList<>();
     for (ClusterDataGroup group : members.dataGroups()) {
-      if (!group.localLeader().equals(Optional.of(leaders.get(group.number() - 1)))) {
-        return false;
+      Optional<Leadership> leader = group.leader();
+      Optional<StoredState> state =
+          group
+              .queryLeader(new DescribeStoredState(members.identity(), group.number()))
+              .toOptional();
+      // A broker that restarted in the meantime may have listed only some of its partitions.
+      if (state.isEmpty() || !leader.equals(group.leader())) {
+        return Optional.empty();
       }
+      states.add(state.get());
     }
-    if (skipTo == 0) {
-      skipTo = Math.min(highestAllocatedCounter(view, leaders) + SKIPPED_IDS, Integer.MAX_VALUE);
-    }
-    // Skip the ids first: replacing a topic records which producer ids may have used the old one.
-    if (!submit(new MetadataCommand.SkipIds(skipTo, skipTo))) {
-      return false;
-    }
-    List<Topic> topics = correctedTopics(view, stored);
-    for (int from = 0; from < topics.size(); from += TOPICS_PER_ENTRY) {
-      List<Topic> batch = topics.subList(from, Math.min(from + TOPICS_PER_ENTRY, topics.size()));
-      if (!submit(new MetadataCommand.PutTopics(batch))) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  private boolean submit(MetadataCommand command) {
-    return metadata.submit(command, SUBMIT_TIMEOUT) instanceof ServiceResult.Ok;
+    return Optional.of(states);
   }
 
   /**
-   * Returns the highest id counter found in the metadata, the data groups or an earlier recovery.
+   * Returns an id counter beyond those of the metadata, the data groups and earlier recoveries. The
+   * skips of those may have been lost with the metadata, on another node.
    */
-  private long highestAllocatedCounter(ClusterView view, List<LeaderReplica> leaders) {
-    ClusterIdentity identity = members.identity();
-    LongStream used =
-        leaders.stream()
-            .flatMapToLong(
-                leader -> LongStream.concat(leader.producerIds(), standaloneConsumerIds(leader)))
-            .map(identity::counterOf)
-            .filter(counter -> counter <= MAX_PLAUSIBLE_COUNTER);
+  private long skipTarget(ClusterView view, List<StoredState> stored, int number) {
     LongStream recorded =
         LongStream.of(
             view.consumersRegistered(),
             view.producersRegistered(),
             brokerDirectories.recoveryState().skippedTo());
-    return LongStream.concat(used, recorded).max().orElseThrow();
+    long highest =
+        LongStream.concat(stored.stream().mapToLong(StoredState::highestCounter), recorded)
+            .max()
+            .orElseThrow();
+    long skips = 1L << Math.clamp(number - 1, 0, Integer.SIZE); // more than all earlier ones
+    return Math.min(highest + skips * SKIPPED_IDS, Integer.MAX_VALUE);
   }
 
-  private static LongStream standaloneConsumerIds(LeaderReplica leader) {
-    return leader.groups().groups().stream()
-        .flatMapToLong(group -> Group.implicitConsumerId(group.name()).stream());
-  }
-
-  private static Map<UUID, List<StoredPartition>> partitionsByTopic(List<LeaderReplica> leaders) {
-    Map<UUID, List<StoredPartition>> byTopic = new HashMap<>();
-    for (int group = 1; group <= leaders.size(); group++) {
-      for (PartitionReplica replica : leaders.get(group - 1).partitions()) {
-        var id = new PartitionId(replica.topicId(), replica.partition());
-        int minPartitions =
-            Math.max(replica.partition() + 1, leaders.get(group - 1).partitionCountFence(id));
-        byTopic
-            .computeIfAbsent(replica.topicId(), _ -> new ArrayList<>())
-            .add(new StoredPartition(group, replica, minPartitions));
-      }
-    }
-    return byTopic;
+  private static Map<UUID, List<StoredTopic>> byTopic(List<StoredState> stored) {
+    return stored.stream()
+        .flatMap(state -> state.topics().stream())
+        .collect(Collectors.groupingBy(StoredTopic::id));
   }
 
   /** Returns the topics that must be replaced in or added to the metadata. */
-  private List<Topic> correctedTopics(ClusterView view, Map<UUID, List<StoredPartition>> stored) {
+  private List<Topic> correctedTopics(ClusterView view, Map<UUID, List<StoredTopic>> stored) {
     List<Topic> topics = new ArrayList<>();
     for (Topic existing : view.topics()) {
-      List<StoredPartition> partitions = stored.getOrDefault(existing.id(), List.of());
+      List<StoredTopic> partitions = stored.getOrDefault(existing.id(), List.of());
       Topic topic =
           partitions.isEmpty() ? withNewId(existing) : mergeWithStored(existing, partitions);
       if (!existing.internal() && !topic.equals(existing)) {
@@ -247,22 +246,19 @@ final class MetadataRecovery implements AutoCloseable {
    * left over from a restore or a deletion. Retention is disabled so that an operator can inspect
    * the data.
    */
-  private Topic newQuarantineTopic(UUID id, List<StoredPartition> partitions) {
-    PartitionReplica firstReplica = partitions.getFirst().replica();
-    String name = "quarantined-" + id.toString().substring(0, 8) + "-" + firstReplica.topicName();
+  private Topic newQuarantineTopic(UUID id, List<StoredTopic> partitions) {
+    String name =
+        "quarantined-" + id.toString().substring(0, 8) + "-" + partitions.getFirst().name();
     TopicConfig config =
         TopicConfig.defaults(members.identity().retentionHours())
             .withRetentionMs(-1)
             .withCleanupPolicy(CleanupPolicy.COMPACT)
             .withMaxRecordBytes(TopicConfig.MAX_RECORD_BYTES_LIMIT);
-    for (StoredPartition partition : partitions) {
-      config = mergeRetention(config, partition.replica().config());
-    }
     return new Topic(
         id,
         name.substring(0, Math.min(name.length(), Names.MAX_LABEL_LENGTH)),
         groupAssignment(List.of(), partitions),
-        config,
+        mergeRetention(config, partitions),
         clock.wallMs());
   }
 
@@ -270,11 +266,8 @@ final class MetadataRecovery implements AutoCloseable {
    * Extends a topic to all its stored partitions, with a configuration that retains at least what
    * theirs do.
    */
-  private Topic mergeWithStored(Topic existing, List<StoredPartition> partitions) {
-    TopicConfig config = existing.config();
-    for (StoredPartition partition : partitions) {
-      config = mergeRetention(config, partition.replica().config());
-    }
+  private Topic mergeWithStored(Topic existing, List<StoredTopic> partitions) {
+    TopicConfig config = mergeRetention(existing.config(), partitions);
     List<Integer> groups = groupAssignment(existing.groupOfPartition(), partitions);
     return existing.altered(config, groups, clock.millis());
   }
@@ -283,15 +276,25 @@ final class MetadataRecovery implements AutoCloseable {
    * Returns the data group of each partition. A partition that no group stores is assigned an
    * arbitrary one.
    */
-  private List<Integer> groupAssignment(List<Integer> existing, List<StoredPartition> partitions) {
+  private List<Integer> groupAssignment(List<Integer> existing, List<StoredTopic> partitions) {
     List<Integer> groups = new ArrayList<>(existing);
-    for (StoredPartition partition : partitions) {
-      while (groups.size() < partition.minPartitions()) {
+    for (StoredTopic stored : partitions) {
+      while (groups.size() < stored.minPartitions()) {
         groups.add(1 + groups.size() % members.dataGroups().size());
       }
-      groups.set(partition.replica().partition(), partition.group());
+      stored.partitions().forEach(partition -> groups.set(partition, stored.group()));
     }
     return groups;
+  }
+
+  private static TopicConfig mergeRetention(TopicConfig existing, List<StoredTopic> partitions) {
+    TopicConfig merged = existing;
+    for (StoredTopic stored : partitions) {
+      for (PartitionConfig config : stored.configs()) {
+        merged = mergeRetention(merged, config);
+      }
+    }
+    return merged;
   }
 
   /**

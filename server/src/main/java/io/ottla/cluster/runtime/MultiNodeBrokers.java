@@ -219,6 +219,10 @@ final class MultiNodeBrokers implements ReassignmentContext {
     linkedAssignments = assignments;
     List<Broker> assigned =
         members.brokers().stream().filter(broker -> brokers.contains(broker.id())).toList();
+    // A recovery may have given up entries that an earlier directory on this node had.
+    assigned.stream()
+        .filter(broker -> !locator.localBrokers().contains(broker))
+        .forEach(broker -> network.voteGuard().forget(network.groupsOf(broker.id())));
     assigned.forEach(this::awaitRebuildSources);
     lifecycle.addAndStart(assigned);
   }

@@ -14,6 +14,7 @@ import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokersStatus;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.placement.CellRecovery;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -74,6 +75,7 @@ final class MultiNodeCluster implements ClusterMode {
             components.network(),
             nodes.transport(),
             this::publish,
+            () -> cluster.view().completedRecoveries() < metadataRecoveryCount(),
             group -> members.dataGroup(group).localReader(),
             components.onChange());
     this.metadata =
@@ -101,7 +103,7 @@ final class MultiNodeCluster implements ClusterMode {
             .identity()
             .filter(committed -> committed.dataGroupCount() < members.identity().dataGroupCount())
             .isPresent()
-        && components.network().group(METADATA_GROUP).leadership().isPresent()) {
+        && hasLocalMetadataLeader()) {
       var _ = cluster.submit(new MetadataCommand.SplitCells(members.identity()), COMMAND_TIMEOUT);
     }
   }
@@ -116,8 +118,7 @@ final class MultiNodeCluster implements ClusterMode {
   /** Tells the other nodes to resume polling. They keep polling while further changes follow. */
   private void maybeAnnounceView() {
     long nowNanos = System.nanoTime();
-    if (nowNanos - lastAnnouncedNanos >= ANNOUNCE_INTERVAL_NANOS
-        && components.network().group(METADATA_GROUP).leadership().isPresent()) {
+    if (nowNanos - lastAnnouncedNanos >= ANNOUNCE_INTERVAL_NANOS && hasLocalMetadataLeader()) {
       lastAnnouncedNanos = nowNanos;
       nodes.announceStatusChange();
     }
@@ -171,12 +172,24 @@ final class MultiNodeCluster implements ClusterMode {
 
   @Override
   public List<Rollback> rollbacks() {
-    return List.of();
+    List<Rollback> rollbacks = new ArrayList<>();
+    for (CellRecovery recovery : recoveries()) {
+      recovery
+          .command()
+          .groups()
+          .forEach(group -> rollbacks.add(new Rollback(group, recovery.id())));
+    }
+    return rollbacks;
   }
 
   @Override
   public ReplicationGroup group(int number) {
     return leaders.group(number);
+  }
+
+  @Override
+  public boolean hasLocalMetadataLeader() {
+    return components.network().group(METADATA_GROUP).leadership().isPresent();
   }
 
   @Override
@@ -241,6 +254,28 @@ final class MultiNodeCluster implements ClusterMode {
   @Override
   public boolean hasView() {
     return cluster.view().identity().isPresent();
+  }
+
+  @Override
+  public UUID historyId() {
+    UUID id = cluster.id();
+    List<CellRecovery> recoveries = recoveries();
+    return recoveries.isEmpty()
+        ? id
+        : new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits() + recoveries.size());
+  }
+
+  /** Uses the latest view, because a node with a full disk must also notice a recovery. */
+  private List<CellRecovery> recoveries() {
+    return nodes.quorum().latestView().topology().recoveriesOf(cluster.id());
+  }
+
+  @Override
+  public int metadataRecoveryCount() {
+    return (int)
+        recoveries().stream()
+            .filter(recovery -> recovery.command().groups().contains(METADATA_GROUP))
+            .count();
   }
 
   @Override

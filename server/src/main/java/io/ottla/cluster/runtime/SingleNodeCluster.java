@@ -12,7 +12,6 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.limit.StateLimits;
-import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -22,6 +21,7 @@ import io.ottla.state.transaction.Rollback;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 
 /** The mode of a cluster whose brokers all run in this process. Thread-safe. */
 final class SingleNodeCluster implements ClusterMode {
@@ -43,19 +43,6 @@ final class SingleNodeCluster implements ClusterMode {
             group(METADATA_GROUP), ClusterView.empty(), _ -> components.onChange().run());
     this.locator = new SingleNodeLocator(components, address);
     this.rollbacks = components.directories().recoveryState().rollbacks();
-  }
-
-  /**
-   * A replica that was recovered from a multi-node deployment may replay a split. Its brokers are
-   * recorded on disk, but cannot be added while the cluster runs.
-   */
-  private void publish(ClusterView view) {
-    ClusterIdentity identity = view.identity().orElse(members.identity());
-    if (identity.dataGroupCount() > members.identity().dataGroupCount()) {
-      components.directories().splitInto(identity, ClusterLayout.groups(identity));
-      throw new IllegalStateException("a running single-node cluster cannot be split");
-    }
-    metadata.publish(view);
   }
 
   @Override
@@ -84,6 +71,11 @@ final class SingleNodeCluster implements ClusterMode {
   }
 
   @Override
+  public boolean hasLocalMetadataLeader() {
+    return components.network().group(METADATA_GROUP).leadership().isPresent();
+  }
+
+  @Override
   public ClusterDataGroup newDataGroup(GroupSpec spec) {
     return new LocalDataGroup(
         spec.number(),
@@ -95,7 +87,7 @@ final class SingleNodeCluster implements ClusterMode {
 
   @Override
   public MetadataStateMachine newMetadataStateMachine() {
-    return new MetadataStateMachine(this::publish, (_, _) -> {});
+    return new MetadataStateMachine(metadata::publish, (_, _) -> {});
   }
 
   /** Queue workers need no listener here: the submitter of a queue change wakes them. */
@@ -130,6 +122,16 @@ final class SingleNodeCluster implements ClusterMode {
   @Override
   public boolean hasView() {
     return cluster.isViewCurrent();
+  }
+
+  @Override
+  public UUID historyId() {
+    return cluster.id();
+  }
+
+  @Override
+  public int metadataRecoveryCount() {
+    return 0;
   }
 
   @Override

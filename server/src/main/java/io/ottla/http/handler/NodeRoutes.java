@@ -34,6 +34,9 @@ public final class NodeRoutes {
         Route.of("POST", "/quorum/recover", this::recoverQuorum)
             .requires(OPERATE)
             .onAnyNodeEvenIfIsolated(),
+        Route.of("POST", "/cell/recover", this::recoverCells)
+            .requires(OPERATE)
+            .onAnyNodeEvenIfIsolated(),
         Route.of("POST", "/node/{id}/replace", this::replace).requires(OPERATE),
         Route.of("POST", "/node/{id}/drain", this::drain).requires(OPERATE),
         adminRoute("DELETE", "/node/{id}/drain", id -> services.administerNodes().cancelDrain(id)),
@@ -46,6 +49,14 @@ public final class NodeRoutes {
     Set<Integer> lost = Set.copyOf(fields.ids("lost"));
     boolean shouldExecute = fields.bool("execute").orElse(false);
     return Reply.json(200, orProblem(services.recoverQuorum().recover(lost, shouldExecute)));
+  }
+
+  /** {@code POST /cell/recover}: plans or starts the recovery of the cells without a majority. */
+  private Reply recoverCells(Request request) throws InvalidJsonException, ProblemException {
+    var fields = request.fields(Set.of("lost", "execute"));
+    Set<Integer> lost = Set.copyOf(fields.ids("lost"));
+    boolean shouldExecute = fields.bool("execute").orElse(false);
+    return Reply.json(200, orProblem(services.recoverCells().recover(lost, shouldExecute)));
   }
 
   /** {@code POST /node/{id}/replace}: replaces a lost node with one that is waiting to join. */

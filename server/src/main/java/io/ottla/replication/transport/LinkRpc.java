@@ -189,12 +189,17 @@ public final class LinkRpc implements RaftServerRpc, TransportEndpoint, Election
   /**
    * Handles a vote request from a remote candidate. The candidate's vote guard covers only the
    * members on its node, so the local guard is checked as well.
+   *
+   * <p>The reply does not reveal an empty journal, which Ratis would take for a lost one and ignore
+   * the vote. A replica that has lost its journal never runs, and the recovery of a cell needs the
+   * vote of an empty one.
    */
   public RequestVoteReplyProto handleRemoteVoteRequest(RequestVoteRequestProto request)
       throws IOException {
     requireConnected();
     checkVoteAllowed(request, id());
-    return vote(request);
+    RequestVoteReplyProto reply = vote(request);
+    return reply.getLastEntry().getIndex() < 0 ? reply.toBuilder().clearLastEntry().build() : reply;
   }
 
   private void requireConnected() throws IOException {

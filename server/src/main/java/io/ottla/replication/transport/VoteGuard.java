@@ -198,6 +198,14 @@ public final class VoteGuard {
   }
 
   /**
+   * Forgets what earlier directories in this process have recorded about some groups, as a restart
+   * would. No local broker may be a running member of them.
+   */
+  public synchronized void forget(Collection<GroupSpec> specs) {
+    specs.forEach(spec -> groups.remove(spec.number()));
+  }
+
+  /**
    * Sets the local brokers that are on standby. Such a broker rebuilds its replicas, but neither
    * votes, requests votes nor accepts entries, so its groups do not come to depend on it. A broker
    * must be put on standby before it starts.

@@ -22,6 +22,7 @@ public enum OperationType {
   NODE_CANCEL_DRAIN("node.cancel_drain"),
   NODE_REMOVE("node.remove"),
   QUORUM_RECOVER("quorum.recover"),
+  CELL_RECOVER("cell.recover"),
   FEATURE_UPGRADE("feature.upgrade"),
   BACKUP_CREATE("backup.create"),
   BACKUP_DELETE("backup.delete"),

@@ -340,7 +340,12 @@ public final class PartitionTailer implements AutoCloseable {
   private ReadAttempt readOnce(ReadSource source, long offset, RecordCollector collector) {
     try {
       return switch (batchReader.read(
-          source.reader(), cluster.id(), topic.id(), request.partition(), offset, collector)) {
+          source.reader(),
+          cluster.historyId(),
+          topic.id(),
+          request.partition(),
+          offset,
+          collector)) {
         case RecordRead.Records _ when collector.error().isPresent() ->
             new ReadAttempt.Failed(collector.error().map(ServiceResult::rejected));
         case RecordRead.Records records -> new ReadAttempt.Records(records);

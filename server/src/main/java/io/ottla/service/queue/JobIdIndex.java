@@ -52,8 +52,8 @@ final class JobIdIndex {
           .executor(Runnable::run)
           .build();
 
-  /** A restored cluster has the same queues, but other jobs after its restore point. */
-  private record CacheKey(UUID clusterId, QueueKey queue) {}
+  /** A restored or recovered cluster has the same queues, but other jobs at some offsets. */
+  private record CacheKey(UUID historyId, QueueKey queue) {}
 
   /**
    * Returns the offsets of the jobs with an id, in ascending order. Some may have finished. Corrupt
@@ -64,7 +64,7 @@ final class JobIdIndex {
    * @param limit the number of offsets at which the search may stop
    */
   SortedSet<Long> find(JobReader reader, byte[] id, int limit) throws IOException {
-    var key = new CacheKey(reader.partition.cluster().id(), reader.partition.key());
+    var key = new CacheKey(reader.partition.cluster().historyId(), reader.partition.key());
     long epoch = reader.page(Optional.empty(), 0, 0).epoch();
     PartitionIndex index =
         cache

@@ -1,113 +1,111 @@
 package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderQuery.ListUnfinishedTransactions;
+import io.ottla.cluster.api.LeaderQuery.TransactionKey;
+import io.ottla.cluster.api.LeaderQuery.UnfinishedTransactions;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.CommandResult;
-import io.ottla.state.datagroup.DataGroupTransactions;
-import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Aborts transactions that are open in a participant group but will never be ended by their
- * coordinator, because {@code ottla recover} rolled a data group back. Stateless.
+ * coordinator, because an unclean recovery rolled a data group back. Stateless.
  *
  * <p>Invariant: if a transaction does have a regular end marker, the abort is ordered after it and
  * has no effect. A coordinator opens a transaction before its first write. So if no coordinator
  * still has it open, any end marker has already been added to an outbox, and all outboxes are
- * flushed before aborting.
+ * delivered before aborting.
  */
-record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators coordinators) {
+record OrphanedTransactions(ServingCluster cluster) {
   private static final Logger LOG = LoggerFactory.getLogger(OrphanedTransactions.class);
   private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(5);
-
-  private record GroupLeader(DataGroup group, long term, DataGroupTransactions state) {}
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /**
-   * Aborts all orphaned transactions. Requires all data group leaders to be in this process, as
-   * they are after a recovery.
+   * Aborts all orphaned transactions. Blocks while the coordinators deliver their outboxes.
    *
    * @return true if no orphans remain
    */
   boolean abortAll() {
-    List<GroupLeader> leaders = localLeaders();
-    if (leaders.size() < cluster.dataGroups().size()) {
+    if (cluster.dataGroups().stream().anyMatch(group -> group.leader().isEmpty())) {
       return false;
     }
-    Map<EndTransaction, List<DataGroup>> aborts = new HashMap<>();
-    for (GroupLeader leader : leaders) {
-      leader
-          .state()
-          .openTransactions()
-          .all()
-          .forEach(
-              open ->
-                  aborts
-                      .computeIfAbsent(
-                          abortCommand(open.producer(), open.transactionNumber()),
-                          _ -> new ArrayList<>())
-                      .add(leader.group()));
+    Map<TransactionKey, List<DataGroup>> orphans = new HashMap<>();
+    for (DataGroup group : cluster.dataGroups()) {
+      Optional<UnfinishedTransactions> state = query(group);
+      if (state.isEmpty()) {
+        return false;
+      }
+      for (TransactionKey key : state.get().written()) {
+        orphans.computeIfAbsent(key, _ -> new ArrayList<>()).add(group);
+      }
     }
-    for (GroupLeader leader : leaders) {
-      leader
-          .state()
-          .table()
-          .withOpenTransaction()
-          .forEach(id -> aborts.remove(abortCommand(id.producer(), id.transactionNumber())));
+    for (DataGroup group : cluster.dataGroups()) {
+      Optional<UnfinishedTransactions> state = query(group);
+      if (state.isEmpty()) {
+        return false;
+      }
+      state.get().coordinated().forEach(orphans::remove);
     }
-    return aborts.isEmpty()
-        || (leaders.stream().allMatch(this::flushOutbox)
-            && aborts.entrySet().stream()
+    return orphans.isEmpty()
+        || (awaitOutboxes()
+            && orphans.entrySet().stream()
                 .allMatch(entry -> submitAbort(entry.getKey(), entry.getValue())));
   }
 
-  private List<GroupLeader> localLeaders() {
-    List<GroupLeader> leaders = new ArrayList<>();
-    for (DataGroup group : cluster.dataGroups()) {
-      Optional<Leadership> leader = group.leader();
-      group
-          .localLeader()
-          .filter(_ -> leader.isPresent() && leader.equals(group.leader()))
-          .ifPresent(
-              replica ->
-                  leaders.add(
-                      new GroupLeader(group, leader.orElseThrow().term(), replica.transactions())));
+  private static Optional<UnfinishedTransactions> query(DataGroup group) {
+    return group.queryLeader(new ListUnfinishedTransactions()).toOptional();
+  }
+
+  /** Makes two passes, because the parent of a split may forward a part that it has received. */
+  private boolean awaitOutboxes() {
+    for (int pass = 0; pass < 2; pass++) {
+      if (!cluster.dataGroups().stream().allMatch(OrphanedTransactions::awaitOutbox)) {
+        return false;
+      }
     }
-    return leaders;
+    return true;
   }
 
   /**
-   * Delivers the leader's entire outbox and returns whether that succeeded. First commits an empty
-   * entry in the same term, to confirm that the state read earlier was not stale and that no step
-   * is partially applied.
+   * Returns whether the parts that are now in a group's outbox are delivered in time. First commits
+   * an empty entry, so that no step that was observed earlier is still partially applied.
    */
-  private boolean flushOutbox(GroupLeader leader) {
-    List<Integer> groupNumbers = cluster.dataGroups().stream().map(DataGroup::number).toList();
-    return leader.group().accumulator().submitInTerm(leader.term(), List.of())
-            instanceof ProposalOutcome.Applied
-        && coordinators
-            .coordinatorFor(cluster, leader.group())
-            .deliverOutbox(groupNumbers, System.nanoTime() + DELIVERY_TIMEOUT.toNanos());
+  private static boolean awaitOutbox(DataGroup group) {
+    if (!(group.execute(List.of()) instanceof ServiceResult.Ok)) {
+      return false;
+    }
+    long deadlineNanos = System.nanoTime() + DELIVERY_TIMEOUT.toNanos();
+    Optional<UnfinishedTransactions> state = query(group);
+    PartSequence last = state.flatMap(UnfinishedTransactions::newestPart).orElse(PartSequence.NONE);
+    while (state.isPresent() && System.nanoTime() - deadlineNanos < 0) {
+      if (state.get().oldestPart().filter(oldest -> oldest.compareTo(last) <= 0).isEmpty()) {
+        return true;
+      }
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+      state = query(group);
+    }
+    return false;
   }
 
-  private static EndTransaction abortCommand(ProducerKey producer, long transactionNumber) {
-    return new EndTransaction(producer.producerId(), transactionNumber, false);
-  }
-
-  private boolean submitAbort(EndTransaction abort, List<DataGroup> groups) {
+  private boolean submitAbort(TransactionKey key, List<DataGroup> groups) {
     LOG.warn(
         "aborting orphaned transaction, unless it has just ended: cluster={} producer={}",
         cluster.name(),
-        abort.producerId());
+        key.producerId());
+    EndTransaction abort = new EndTransaction(key.producerId(), key.number(), false);
     return groups.stream().allMatch(group -> group.submit(abort).equals(CommandResult.DONE));
   }
 }

@@ -10,9 +10,9 @@ import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.state.datagroup.DataGroupTransactions;
 import io.ottla.state.datagroup.LeaderReplica;
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -30,11 +30,14 @@ public final class TransactionCoordinators implements AutoCloseable {
   private final VerifiedProducers verifiedProducers = new VerifiedProducers();
   private final RecurringTask timer;
 
+  /** Separate from the timer, because it waits for the outbox entries that the timer sends. */
+  private final RecurringTask orphanTask;
+
   /**
-   * The clusters that have been checked for orphaned transactions since they were opened. Confined
-   * to the timer thread.
+   * The {@link ServingCluster#historyId} with which each cluster was last checked for orphaned
+   * transactions. Confined to the thread of {@code orphanTask}.
    */
-  private final Set<ServingCluster> checkedForOrphans = new HashSet<>();
+  private final Map<ServingCluster, UUID> checkedHistories = new HashMap<>();
 
   private record CoordinatorKey(ServingCluster cluster, int group) {}
 
@@ -43,13 +46,15 @@ public final class TransactionCoordinators implements AutoCloseable {
     this.producerIds = producerIds;
     this.timer =
         new RecurringTask("transactions", TICK_INTERVAL, resolver.idleTracker(), this::tick);
+    this.orphanTask =
+        new RecurringTask(
+            "orphaned-transactions", TICK_INTERVAL, resolver.idleTracker(), this::abortOrphans);
   }
 
-  /**
-   * Starts the timer that resends outbox entries and aborts timed-out and orphaned transactions.
-   */
+  /** Starts the tasks that resend outbox entries and abort timed-out and orphaned transactions. */
   public void start() {
     timer.start(Thread.ofVirtual());
+    orphanTask.start(Thread.ofVirtual());
   }
 
   public TransactionCounts counts() {
@@ -76,12 +81,7 @@ public final class TransactionCoordinators implements AutoCloseable {
 
   private void tick() {
     coordinators.keySet().removeIf(key -> !resolver.clusters().contains(key.cluster()));
-    checkedForOrphans.retainAll(resolver.clusters());
     for (ServingCluster cluster : resolver.clusters()) {
-      if (!checkedForOrphans.contains(cluster)
-          && new OrphanedTransactions(cluster, this).abortAll()) {
-        checkedForOrphans.add(cluster);
-      }
       for (DataGroup group : cluster.dataGroups()) {
         DataGroupTransactions state =
             group.localLeader().map(LeaderReplica::transactions).orElse(null);
@@ -95,8 +95,23 @@ public final class TransactionCoordinators implements AutoCloseable {
     }
   }
 
+  /** Checks each cluster once after a recovery, which any start of a single server may follow. */
+  private void abortOrphans() {
+    checkedHistories.keySet().retainAll(resolver.clusters());
+    for (ServingCluster cluster : resolver.clusters()) {
+      UUID historyId = cluster.historyId();
+      boolean mayHaveOrphans = !cluster.isMultiNode() || !historyId.equals(cluster.id());
+      if (mayHaveOrphans
+          && !historyId.equals(checkedHistories.get(cluster))
+          && new OrphanedTransactions(cluster).abortAll()) {
+        checkedHistories.put(cluster, historyId);
+      }
+    }
+  }
+
   @Override
   public void close() {
+    orphanTask.close();
     timer.close();
   }
 }

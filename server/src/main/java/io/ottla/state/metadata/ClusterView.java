@@ -33,6 +33,9 @@ public final class ClusterView {
           Registrations.empty(),
           QueueIndex.EMPTY);
 
+  /** More entries than a metadata group can use up: a thousand per second for 30 years. */
+  private static final long INDEXES_PER_MARK = 1_000_000_000_000L;
+
   private final long appliedIndex;
   private final Settings settings;
   private final Counters counters;
@@ -93,9 +96,48 @@ public final class ClusterView {
     return EMPTY;
   }
 
-  /** Returns the index of the last entry applied to this view, or 0 if there is none. */
+  /**
+   * Returns the index of the last entry applied to this view, or 0 if there is none. Each {@link
+   * MetadataCommand.MarkRecovery} adds 10¹², so the result exceeds that of all views that a
+   * recovery has undone.
+   */
   public long appliedIndex() {
     return appliedIndex;
+  }
+
+  /** Returns whether no recovery separates this view from the one with this applied index. */
+  public boolean hasSameHistoryAs(long otherIndex) {
+    return recoveryMarks() == otherIndex / INDEXES_PER_MARK;
+  }
+
+  /** Returns the index in the journal of the last entry applied to this view. */
+  long journalIndex() {
+    return appliedIndex % INDEXES_PER_MARK;
+  }
+
+  /** Returns the applied index that results from the entry with this index in the journal. */
+  public long appliedIndexAfter(long entryIndex) {
+    return appliedIndex - journalIndex() + entryIndex;
+  }
+
+  /** Returns this view as the result of the entry with this index in the journal. */
+  ClusterView afterEntry(long entryIndex) {
+    return withAppliedIndex(appliedIndexAfter(entryIndex));
+  }
+
+  /** Returns the number of the last recovery that was marked as complete, or 0. */
+  public long completedRecoveries() {
+    return recoveryMarks() / 2;
+  }
+
+  /** Counts the beginnings and completions of recoveries. */
+  long recoveryMarks() {
+    return appliedIndex / INDEXES_PER_MARK;
+  }
+
+  ClusterView withRecoveryMarks(long count) {
+    long index = count * INDEXES_PER_MARK + journalIndex();
+    return withAppliedIndex(index).with(topics.with(TopicChanges.startingAt(index + 1)));
   }
 
   /** Returns the cluster's identity, or empty until the cluster is initialized. */

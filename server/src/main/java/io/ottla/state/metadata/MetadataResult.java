@@ -95,6 +95,10 @@ public sealed interface MetadataResult {
   @JsonTypeName("ids_skipped")
   record IdsSkipped() implements MetadataResult {}
 
+  /** The view has superseded those from before a recovery. */
+  @JsonTypeName("recovery_marked")
+  record RecoveryMarked() implements MetadataResult {}
+
   /** Rejected: the cluster is not initialized yet. */
   @JsonTypeName("not_initialized")
   record NotInitialized() implements MetadataResult {}

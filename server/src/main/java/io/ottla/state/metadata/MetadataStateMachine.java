@@ -90,14 +90,14 @@ public final class MetadataStateMachine implements ReplicatedState {
   @Override
   public MetadataResult apply(Entry entry) throws IOException {
     ClusterView before = view;
-    if (entry.index() <= before.appliedIndex()) {
+    if (entry.index() <= before.journalIndex()) {
       throw new IllegalStateException(
           "entry out of order: index=" + entry.index() + " appliedIndex=" + before.appliedIndex());
     }
     MetadataCommand command = MetadataCodec.decodeCommand(entry.payload());
     Transition transition = apply(before, command, entry.time());
     onEntry.accept(before, entry);
-    publish(transition.view.withAppliedIndex(entry.index()));
+    publish(transition.view.afterEntry(entry.index()));
     return transition.result;
   }
 
@@ -108,7 +108,7 @@ public final class MetadataStateMachine implements ReplicatedState {
   public static ClusterView applyToView(ClusterView view, Entry next) throws IOException {
     return apply(view, MetadataCodec.decodeCommand(next.payload()), next.time())
         .view
-        .withAppliedIndex(next.index());
+        .afterEntry(next.index());
   }
 
   /**
@@ -116,7 +116,7 @@ public final class MetadataStateMachine implements ReplicatedState {
    * takes part in Raft.
    */
   public void adoptIdentity(ClusterIdentity identity) {
-    publish(view.with(identity));
+    publish(view.with(identity).withRecoveryMarks(0));
   }
 
   private void publish(ClusterView newView) {
@@ -195,11 +195,19 @@ public final class MetadataStateMachine implements ReplicatedState {
       case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
       case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
       case MetadataCommand.ChangeSchemas change -> changeSchemas(view, change);
+      case MetadataCommand.MarkRecovery mark -> markRecovery(view, mark);
       case SkipIds skip ->
           new Transition(
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
               new MetadataResult.IdsSkipped());
     };
+  }
+
+  private static Transition markRecovery(ClusterView view, MetadataCommand.MarkRecovery mark) {
+    long marks = 2L * mark.number() - (mark.isComplete() ? 0 : 1);
+    return new Transition(
+        marks > view.recoveryMarks() ? view.withRecoveryMarks(marks) : view,
+        new MetadataResult.RecoveryMarked());
   }
 
   private static Transition setLimits(ClusterView view, MetadataCommand.SetLimits command) {

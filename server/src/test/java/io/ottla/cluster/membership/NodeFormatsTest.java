@@ -74,7 +74,17 @@ class NodeFormatsTest {
                   new BrokerAssignment(4, 14),
                   new BrokerAssignment(2, 0),
                   new BrokerAssignment(3, 0))),
-          new TopologyCommand.ReturnVoter(24));
+          new TopologyCommand.ReturnVoter(24),
+          new TopologyCommand.RecoverCell(
+              BROKER,
+              5,
+              List.of(
+                  new BrokerAssignment(2, 21),
+                  new BrokerAssignment(4, 17),
+                  new BrokerAssignment(3, 0)),
+              List.of(1, 2),
+              List.of(0, 1),
+              10_005));
 
   private static final DeploymentCommand CLAIM =
       DeploymentCommand.claimTopics(

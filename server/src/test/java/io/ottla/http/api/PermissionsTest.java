@@ -163,6 +163,7 @@ class PermissionsTest {
       GET /node | odrws
       POST /node/9/replace | o
       POST /quorum/recover | o
+      POST /cell/recover | o
       POST /node/9/drain | o
       DELETE /node/9/drain | o
       DELETE /node/9 | o

@@ -180,6 +180,7 @@ final class RouteSamples {
       DELETE /node/9/drain
       POST /node/9/replace {"peer":"192.0.2.1:9091"}
       POST /quorum/recover {"lost":[9]}
+      POST /cell/recover {"lost":[9]}
       [admin]
       GET /audit
       GET /token

@@ -214,6 +214,8 @@ class AuditedOperationsTest {
         failed node.remove /2 node_not_found
       POST /quorum/recover {'lost':[3,2],'execute':true}
         failed quorum.recover / lost=[2, 3] recovery_rejected
+      POST /cell/recover {'lost':[3,2],'execute':true}
+        failed cell.recover / lost=[2, 3] recovery_rejected
       """;
 
   /**

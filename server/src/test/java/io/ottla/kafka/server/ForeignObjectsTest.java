@@ -160,6 +160,7 @@ class ForeignObjectsTest {
       DELETE /token/victim
       POST /node/1/replace
       POST /quorum/recover
+      POST /cell/recover
       POST /node/1/drain
       DELETE /node/1/drain
       DELETE /node/1

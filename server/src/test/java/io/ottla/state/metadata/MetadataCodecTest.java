@@ -74,6 +74,7 @@ class MetadataCodecTest {
         new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
         new MetadataCommand.PutTopics(List.of(TOPIC)),
         new MetadataCommand.SkipIds(7, 9),
+        new MetadataCommand.MarkRecovery(2, true),
         new MetadataCommand.SetBackupDamage(BackupDamage.NONE),
         new MetadataCommand.RecordRejectedTopic("t"),
         new MetadataCommand.SetBackupWriters(BackupWriters.NONE),
@@ -154,6 +155,7 @@ class MetadataCodecTest {
             "origins":[],"expansions":[],"precedence":{"clusters":[]}}]}\
             """,
             "{\"kind\":\"skip_ids\",\"consumers\":7,\"producers\":9}",
+            "{\"kind\":\"mark_recovery\",\"number\":2,\"is_complete\":true}",
             "{\"kind\":\"set_backup_damage\",\"damage\":"
                 + "{\"objects\":[],\"count\":0,\"checked_at_ms\":0,\"scrubbed_key\":\"\"}}",
             "{\"kind\":\"record_rejected_topic\",\"name\":\"t\"}",

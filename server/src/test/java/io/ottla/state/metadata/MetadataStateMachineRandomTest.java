@@ -170,6 +170,7 @@ class MetadataStateMachineRandomTest {
             MetadataCommand.SplitCells _,
             MetadataCommand.SetLimits _,
             MetadataCommand.PutTopics _,
+            MetadataCommand.MarkRecovery _,
             MetadataCommand.ReplaceQueue _,
             MetadataCommand.ReplaceIncomingWebhook _,
             MetadataCommand.SetBackupWriters _,

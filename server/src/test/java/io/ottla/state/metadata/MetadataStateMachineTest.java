@@ -112,6 +112,28 @@ class MetadataStateMachineTest {
   }
 
   @Test
+  void viewsAfterRecoverySupersedeThoseThatItHasUndone() throws IOException {
+    initialize(0, 1);
+    long undoneIndex = metadata.view().appliedIndex() + 1_000_000;
+
+    apply(new MetadataCommand.MarkRecovery(1, false));
+
+    assertThat(metadata.view().appliedIndex()).isGreaterThan(undoneIndex);
+    assertThat(metadata.view().hasSameHistoryAs(undoneIndex)).isFalse();
+    assertThat(metadata.view().topicsChangedSince(undoneIndex)).isEmpty();
+    assertThat(metadata.view().completedRecoveries()).isZero();
+
+    apply(new MetadataCommand.MarkRecovery(1, true));
+    apply(new MetadataCommand.MarkRecovery(1, false));
+
+    assertThat(metadata.view().completedRecoveries()).isOne();
+
+    metadata.adoptIdentity(metadata.view().identity().orElseThrow());
+
+    assertThat(metadata.view().appliedIndex()).isEqualTo(index);
+  }
+
+  @Test
   void idRangesOfClustersDoNotOverlap() throws IOException {
     initialize(5, 1);
 

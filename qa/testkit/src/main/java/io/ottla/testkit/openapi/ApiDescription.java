@@ -26,6 +26,7 @@ public final class ApiDescription {
           "getBackupProgress",
           "replaceNode",
           "recoverQuorum",
+          "recoverCells",
           "drainNode",
           "cancelDrain",
           "removeNode");

@@ -124,7 +124,8 @@ final class BrokerStarts {
         + (status instanceof DirectoryStatus.Failed
             ? ""
             : "; too few other brokers have valid directories to rebuild it. Restore the"
-                + " correct directory, or see ./ottla recover");
+                + " correct directory, or see ./ottla "
+                + (storage.isMultiNode() ? "node recover-cells" : "recover"));
   }
 
   /**

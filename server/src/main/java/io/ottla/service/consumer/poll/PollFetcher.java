@@ -219,7 +219,7 @@ final class PollFetcher {
     try {
       return switch (batchReader.read(
           leader.get(),
-          cluster.id(),
+          cluster.historyId(),
           partition.topicId(),
           partition.partition(),
           position,

@@ -224,7 +224,7 @@ final class TopicWatcher {
                   .withRaw(true));
       RecordRead read =
           batchReader.readUncounted(
-              leader.get(), cluster.id(), topic.id(), partition, offset, collector);
+              leader.get(), cluster.historyId(), topic.id(), partition, offset, collector);
       if (read instanceof RecordRead.Records records) {
         if (records.nextOffset() == offset) {
           return collector.error().isPresent() ? RETRY_BACKOFF : MAX_WAIT;

@@ -78,12 +78,12 @@ public final class BatchReader {
   }
 
   /**
-   * The partition and offset at which a read of a cached batch starts. It includes the cluster,
-   * because a restored one has the same topic ids, but other events after its restore point.
+   * The partition and offset at which a read of a cached batch starts. It includes the cluster's
+   * history, because a restored or recovered one has other events at some offsets.
    */
-  private record CacheKey(UUID clusterId, UUID topicId, int partition, long offset) {
+  private record CacheKey(UUID historyId, UUID topicId, int partition, long offset) {
     CacheKey withOffset(long otherOffset) {
-      return new CacheKey(clusterId, topicId, partition, otherOffset);
+      return new CacheKey(historyId, topicId, partition, otherOffset);
     }
   }
 
@@ -171,7 +171,7 @@ public final class BatchReader {
    */
   public RecordRead read(
       PartitionReader reader,
-      UUID clusterId,
+      UUID historyId,
       UUID topicId,
       int partition,
       long offset,
@@ -179,7 +179,7 @@ public final class BatchReader {
       throws IOException {
     long eventsBefore = collector.collectedEvents();
     long bytesBefore = collector.collectedBytes();
-    RecordRead read = readUncounted(reader, clusterId, topicId, partition, offset, collector);
+    RecordRead read = readUncounted(reader, historyId, topicId, partition, offset, collector);
     long events = collector.collectedEvents() - eventsBefore;
     if (events > 0) {
       traffic.add(topicId, events, collector.collectedBytes() - bytesBefore);
@@ -190,7 +190,7 @@ public final class BatchReader {
   /** Like {@link #read}, but for records that are not returned to a client. */
   public RecordRead readUncounted(
       PartitionReader reader,
-      UUID clusterId,
+      UUID historyId,
       UUID topicId,
       int partition,
       long offset,
@@ -204,7 +204,7 @@ public final class BatchReader {
       return new RecordRead.OutOfRange(offsets);
     }
     ReadProgress progress =
-        new ReadProgress(new CacheKey(clusterId, topicId, partition, offset), offsets, collector);
+        new ReadProgress(new CacheKey(historyId, topicId, partition, offset), offsets, collector);
     if (offset >= offsets.lastStableOffset()) {
       return progress.toResult();
     }

@@ -50,8 +50,8 @@ public final class RecentBatches {
           .executor(Runnable::run)
           .build();
 
-  /** A restored cluster has the same partitions, but other events after its restore point. */
-  private record CacheKey(UUID clusterId, PartitionId partition) {}
+  /** A restored or recovered cluster has the same partitions, but other events at some offsets. */
+  private record CacheKey(UUID historyId, PartitionId partition) {}
 
   /** Consecutive batches that cover the offsets {@code [baseOffset, nextOffset)}. */
   private record Read(
@@ -74,13 +74,13 @@ public final class RecentBatches {
    */
   public @Nullable DecodedBatch batchAt(
       PartitionReader reader,
-      UUID clusterId,
+      UUID historyId,
       PartitionId id,
       long offset,
       boolean isScattered,
       ReadTarget target)
       throws IOException {
-    var key = new CacheKey(clusterId, id);
+    var key = new CacheKey(historyId, id);
     for (Read read : cache.asMap().getOrDefault(key, List.of())) {
       if (read.baseOffset() <= offset && offset < read.nextOffset()) {
         for (DecodedBatch batch : read.batches()) {

@@ -4864,7 +4864,8 @@ paths:
       x-stability: experimental
       summary: Create a new controller quorum from the reachable nodes
       description: >-
-        For use after two of the three voters are lost. Any surviving node accepts the request. Event data is not modified, but administrative changes
+        For use after two of the three voters are lost. Any surviving node accepts the request. If only one has survived, the new nodes that are
+        waiting to join replace the lost ones. Event data is not modified, but administrative changes
         that reached only the lost nodes are discarded. After a `503`, repeat the request. An isolated node rejects replicated tokens, so create
         one on its machine with `ottla token create --token-file FILE`.
       requestBody:
@@ -4900,7 +4901,59 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '409':
           description: >-
-            `recovery_rejected`: the quorum works, fewer than two nodes have survived, another survivor still reaches a lost node, or `lost` differs
+            `recovery_rejected`: the quorum works, a single survivor has no new node for each lost one, another survivor still reaches a lost node, or `lost` differs
+            from the unreachable nodes
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [recovery_rejected]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /cell/recover:
+    post:
+      operationId: recoverCells
+      tags: [Operating]
+      x-stability: experimental
+      summary: Recover the cells that have lost their majority
+      description: >-
+        For use after two of a cell's three brokers are permanently lost. Each Raft group without a majority continues from its surviving replica, so
+        **acknowledged events that this replica lacks are lost**. Other groups are not modified. A dry run needs no controller. Otherwise the request
+        returns once the recovery has started, and `/health/ready` shows when it has finished. After a `503`, repeat the request.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                lost:
+                  type: [array, 'null']
+                  items: {type: integer, minimum: 1, maximum: 999999999}
+                  description: The ids of all unreachable nodes, which must be stopped. Optional for a dry run.
+                execute: {type: boolean, description: 'Whether to carry out the plan instead of only returning it. Default: `false`.'}
+            example: {lost: [2, 3], execute: true}
+      responses:
+        '200':
+          description: What was started, or would be
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [executed, lost, cells, warnings]
+                properties:
+                  executed: {type: boolean, description: False for a dry run}
+                  lost: {type: array, items: {type: integer}, description: The unreachable nodes}
+                  cells: {type: array, items: {$ref: '#/components/schemas/LostCell'}, description: The cells that have groups without a majority}
+                  warnings: {type: array, items: {type: string}, description: What may be lost}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '409':
+          description: >-
+            `recovery_rejected`: no cell needs or allows a recovery, there is no controller, another node still reaches a lost node, or `lost` differs
             from the unreachable nodes
           content:
             application/problem+json:
@@ -6138,6 +6191,28 @@ components:
               version: {description: The node's version of Ottla; null while it is unreachable, type: [string, 'null']}
               max_level: {description: The highest level that the node supports; null while it is unreachable, type: [integer, 'null']}
 
+    LostCell:
+      type: object
+      additionalProperties: false
+      required: [cluster, brokers, lost_brokers, groups, node, obstacle]
+      properties:
+        cluster: {type: string, description: The name of the cluster}
+        brokers: {type: array, items: {type: integer}, description: The brokers of the cell}
+        lost_brokers: {type: array, items: {type: integer}, description: Those whose directories are never used again}
+        groups: {type: array, items: {$ref: '#/components/schemas/SurvivingReplica'}, description: The Raft groups that continue from one replica}
+        node: {type: [integer, 'null'], description: The node on which one lost broker restarts. Null if there is an obstacle.}
+        obstacle: {type: [string, 'null'], description: 'Why the cell is not recovered, and the remedy'}
+    SurvivingReplica:
+      type: object
+      additionalProperties: false
+      required: [group, broker, last_entry_at]
+      properties:
+        group: {type: integer, description: The Raft group. Group 0 is the metadata group.}
+        broker: {type: integer, description: The broker whose replica is kept}
+        last_entry_at:
+          type: [string, 'null']
+          format: date-time
+          description: When a leader wrote the last entry that the replica has. How much was acknowledged later is unknown. Null if the time is unknown too.
     Nodes:
       type: object
       required: [nodes, moves, waiting]

@@ -1,0 +1,72 @@
+package io.ottla.cli.node;
+
+import static io.ottla.cli.node.NodeRecoverQuorum.format;
+
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code ./ottla node recover-cells}. */
+@Command(
+    name = "recover-cells",
+    description = {
+      "Continues each cell that has lost two brokers from the third. Acknowledged events that it"
+          + " lacks are LOST. Prints the plan unless --execute is given.",
+      "Stability: experimental."
+    })
+final class NodeRecoverCells extends NodeAdminCommand {
+  @Option(
+      names = "--lost",
+      paramLabel = "ID",
+      split = ",",
+      description = "Ids of all unreachable nodes. Make sure that they are stopped.")
+  private List<Integer> lost = new ArrayList<>();
+
+  @Option(names = "--execute", description = "Carry out the plan.")
+  private boolean execute;
+
+  @Override
+  protected void run(NodeAdmin admin) {
+    CellRecoveryReport report = admin.recoverCells(lost, execute);
+    print(report.json(), () -> printText(report));
+    if (execute && report.cells().stream().anyMatch(cell -> cell.obstacle().isPresent())) {
+      console().printMessage("the cells with an obstacle are not recovered");
+      markFailed();
+    }
+  }
+
+  private void printText(CellRecoveryReport report) {
+    console().printLine("lost nodes: " + format(report.lost()));
+    report.cells().forEach(this::printCell);
+    report.warnings().forEach(warning -> console().printLine("DATA LOSS: " + warning));
+    if (report.cells().isEmpty()) {
+      console().printMessage("every cell has a majority, so none needs a recovery");
+    } else if (report.executed()) {
+      console().printMessage("the recovery has started. ./ottla status shows when it has finished");
+    } else {
+      String lostOption = report.lost().isEmpty() ? "" : " --lost " + format(report.lost());
+      console()
+          .printMessage(
+              "nothing was changed. Make sure that all lost nodes are stopped, and run:"
+                  + " ./ottla node recover-cells%s --execute".formatted(lostOption));
+    }
+  }
+
+  private void printCell(CellRecoveryReport.Cell cell) {
+    console()
+        .printLine(
+            "cluster %s, brokers %s (lost: %s)"
+                .formatted(cell.cluster(), format(cell.brokers()), format(cell.lostBrokers())));
+    for (CellRecoveryReport.Group group : cell.groups()) {
+      console()
+          .printLine(
+              "  group %d continues from broker %d, whose last entry from a leader is of %s"
+                  .formatted(
+                      group.group(),
+                      group.broker(),
+                      group.lastEntryAt().orElse("an unknown time")));
+    }
+    cell.obstacle().ifPresent(obstacle -> console().printLine("  obstacle: " + obstacle));
+  }
+}
