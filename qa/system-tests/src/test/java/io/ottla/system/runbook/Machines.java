@@ -130,6 +130,13 @@ final class Machines implements AutoCloseable {
     return succeeded(command, run(machine.directory(), environment(List.of(machine)), command));
   }
 
+  /** Like {@link #tryOttla}, but against only one server, and with another token. */
+  TestServer.ProcessResult tryOttlaOn(Machine machine, String otherToken, String command)
+      throws IOException, InterruptedException {
+    var environment = Map.of("OTTLA_URL", machine.url().toString(), "OTTLA_TOKEN", otherToken);
+    return run(machine.directory(), environment, command);
+  }
+
   private Map<String, String> environment(List<Machine> servers) {
     String urls =
         servers.stream().map(machine -> machine.url().toString()).collect(Collectors.joining(","));

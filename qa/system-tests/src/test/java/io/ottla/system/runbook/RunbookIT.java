@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -292,6 +293,129 @@ class RunbookIT {
     machines.awaitHealthy();
     assertThat(describeNodes(machines.get(3)).required(2).required("brokers")).isEmpty();
     load = Load.start(machines, 3);
+  }
+
+  @Test
+  @Procedure({"operations.md: Recover a cell", "operations.md: Recover the controller quorum"})
+  void recoversTheLastOfThreeNodes() throws Exception {
+    machines = Machines.create(directory, 3);
+    startUnderLoad(3);
+    Machine survivor = machines.get(3);
+    leaveBehind(survivor);
+    machines.get(1).lose();
+    machines.get(2).lose();
+    survivor.start();
+    survivor.awaitLive();
+
+    String create = "ottla token create recovery --role admin --token-file " + Machines.TOKEN_FILE;
+    String token = Machines.tokenIn(machines.ottlaOn(survivor, create));
+    String report =
+        await()
+            .until(
+                () -> machines.tryOttlaOn(survivor, token, "ottla node recover-cells").output(),
+                output -> output.contains("group 3 continues from broker 3"));
+    machines.get(1).start();
+    machines.get(2).start();
+    String recoverQuorum = "ottla node recover-quorum --lost 1,2 --execute";
+    await().until(() -> machines.tryOttlaOn(survivor, token, recoverQuorum).exitCode() == 0);
+    awaitOttla("ottla node recover-cells --execute");
+
+    assertHealthyWithReportedLoss(report);
+    load.assertResentRequestsAreStored();
+  }
+
+  /** The lost cell has the metadata group, and its survivor's node also has a healthy broker. */
+  @Test
+  @Procedure("operations.md: Recover a cell")
+  void recoversOneCellWhileTheOtherKeepsServing() throws Exception {
+    machines = Machines.create(directory, 5);
+    startUnderLoad(6);
+    List<Integer> hosts = nodesOfBrokers();
+    List<Integer> lost =
+        hosts.subList(0, 3).stream().filter(node -> !hosts.subList(3, 6).contains(node)).toList();
+    Machine survivor =
+        machines.get(hosts.stream().filter(node -> !lost.contains(node)).findFirst().orElseThrow());
+    List<Integer> healthyPartitions = List.of(3, 4, 5);
+    leaveBehind(survivor);
+    for (int node : lost) {
+      machines.get(node).lose();
+    }
+    survivor.start();
+    load.awaitProgress(healthyPartitions);
+
+    String report =
+        await()
+            .until(
+                () -> machines.tryOttla("ottla node recover-cells").output(),
+                output -> output.contains("group 3 continues") && !output.contains("obstacle"));
+    String confirmation = " --lost %d,%d --execute".formatted(lost.get(0), lost.get(1));
+    if (lost.getLast() <= 3) {
+      awaitOttla("ottla node recover-quorum" + confirmation);
+    }
+    awaitOttla("ottla node recover-cells" + confirmation);
+    load.awaitProgress();
+    for (int node : lost) {
+      machines.get(node).start();
+      awaitReplacement(node);
+    }
+
+    assertThat(report).doesNotContain("brokers 4,5,6");
+    assertThat(assertHealthyWithReportedLoss(report))
+        .noneMatch(event -> healthyPartitions.contains(event.partition()));
+    load.assertResentRequestsAreStored();
+  }
+
+  private List<Integer> nodesOfBrokers() throws IOException, InterruptedException {
+    List<Integer> ports = machines.all().stream().map(machine -> machine.url().getPort()).toList();
+    JsonNode brokers = machines.api().get("/cluster/main").expect(200).required("brokers");
+    return brokers.findValues("port").stream()
+        .map(port -> ports.indexOf(port.asInt()) + 1)
+        .toList();
+  }
+
+  @Test
+  @Procedure("operations.md: Recover a single server")
+  void recoversASingleServerFromOneDisk() throws Exception {
+    machines = Machines.create(directory, 1);
+    Machine server = machines.get(1);
+    server.settings().putArray("data_dir").add("disk-1").add("disk-2").add("disk-3");
+    startUnderLoad(3);
+    machines.ottla("ottla broker stop main 3 --mode crash");
+    load.awaitProgress();
+    server.stop();
+    for (String disk : List.of("disk-1", "disk-2")) {
+      DirectoryTrees.delete(server.directory().resolve(disk));
+      Files.createDirectory(server.directory().resolve(disk));
+    }
+
+    String command =
+        "ottla recover --data-dir disk-1 --data-dir disk-2 --data-dir disk-3 --cluster main";
+    String report = machines.ottlaOn(server, command);
+    machines.ottlaOn(server, command + " --execute");
+    server.start();
+
+    assertHealthyWithReportedLoss(report);
+    load.assertResentRequestsAreStored();
+  }
+
+  /**
+   * Asserts that an unclean recovery has lost events, but none that was acknowledged before the
+   * survivor's last entries. Returns them.
+   */
+  private Set<Load.Event> assertHealthyWithReportedLoss(String report) throws Exception {
+    machines.awaitHealthy();
+    load.awaitProgress();
+    assertThat(report).containsPattern("DATA LOSS: .*unknown");
+    Instant lastEntry =
+        report
+            .lines()
+            .filter(line -> TIME.matcher(line).find())
+            .map(RunbookIT::firstTimeIn)
+            .min(Instant::compareTo)
+            .orElseThrow();
+    Map<Load.Event, Instant> lost = load.findLost(Load.TOPIC);
+    assertThat(lost.values()).isNotEmpty().allMatch(ackTime -> !ackTime.isBefore(lastEntry));
+    return lost.keySet();
   }
 
   /** The survivor is the bucket, which lags because its volume was missing. */
