@@ -32,6 +32,7 @@ final class Attacker implements AutoCloseable {
 
   private static final String OFFSET_METADATA = "\1".repeat(4093) + WIDE_CHAR;
   private static final String NARROW_TOPIC = padded("attacker-narrow", "x");
+  private static final String KEY_TOPIC = "attacker-keys";
   private static final String ID_TOPIC = "attacker-ids";
   private static final String SCHEDULED_TOPIC = "attacker-scheduled";
   private static final String SEGMENTED_TOPIC = "attacker-segments";
@@ -91,6 +92,7 @@ final class Attacker implements AutoCloseable {
 
   static Attacker create(SecuredServer server) throws Exception {
     server.createTopic(NARROW_TOPIC, 1).expect(201);
+    server.createTopic(KEY_TOPIC, 1).expect(201);
     server.createTopic(WIDE_TOPIC, WIDE_PARTITIONS).expect(201);
     server.createTopic(ABORTED_TOPIC, WIDE_PARTITIONS).expect(201);
     server.createTopic(SEGMENTED_TOPIC, SEGMENTED_PARTITIONS).expect(201);
@@ -383,9 +385,10 @@ final class Attacker implements AutoCloseable {
     post("/transaction", request);
   }
 
+  /** Keys with the long minimum window of {@link #ID_TOPIC} can fill only half of the limit. */
   private void commitWithKey(int number) throws Exception {
     ObjectNode request = Api.object();
-    request.putArray("events").add(event(0).put("topic", ID_TOPIC));
+    request.putArray("events").add(event(0).put("topic", number % 2 == 0 ? KEY_TOPIC : ID_TOPIC));
     check(api.postWithKey("/transaction", padded("key-" + number, "x"), request));
   }
 
