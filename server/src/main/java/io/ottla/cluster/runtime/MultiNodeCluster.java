@@ -177,7 +177,7 @@ final class MultiNodeCluster implements ClusterMode {
       recovery
           .command()
           .groups()
-          .forEach(group -> rollbacks.add(new Rollback(group, recovery.id())));
+          .forEach(group -> rollbacks.add(new Rollback(group, recovery.command().term())));
     }
     return rollbacks;
   }

@@ -24,18 +24,22 @@ import io.ottla.state.transaction.TransactionCommand.StageOffsets;
 import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -92,7 +96,11 @@ class LostCellTest {
     int survivor = IntStream.of(1, 2, 3).filter(id -> !lost.contains(hosts.get(id - 1))).sum();
     Api api = nodes.api(hosts.getLast());
     publishToAll(api, "t", 6, "kept");
+    createTopic(api, "tx", 6);
+    publishToAll(api, "tx", 6, "kept");
     stopBrokerOnceInSync(api, survivor);
+    int transactionPartition = partitionInGroup("tx", 1);
+    assertThat(commitTransactions(api, transactionPartition).values()).containsOnly("committed");
     createTopic(api, "late", 6);
     publishToAll(api, "late", 6, "late");
     publishToAll(api, "t", 6, "lost");
@@ -117,6 +125,7 @@ class LostCellTest {
     eventually(() -> api.post("/cell/recover", confirmation).ok(200));
 
     createTopic(api, "after", 1);
+    assertResentTransactionsAreStoredOrFail(api, transactionPartition);
     publishToAll(api, "t", 6, "new");
     assertEveryNodeReads("t", lostPartition, "kept", "new");
     assertEveryNodeReads("t", healthyPartition, "kept", "lost", "during", "new");
@@ -139,7 +148,7 @@ class LostCellTest {
   /** The journals of a split's new cell begin after a checkpoint, which must be copied. */
   @Test
   @Tag("soak")
-  void splitCellsAreRecoveredAndTheTransactionThatTheyForgotIsAborted() throws Exception {
+  void splitCellsAreRecoveredAndTheirOpenTransactionsAreAborted() throws Exception {
     start(3, 3);
     Api api = nodes.api(1);
     createTopic(api, "wide", 6);
@@ -166,10 +175,40 @@ class LostCellTest {
                         .map(
                             state ->
                                 state.written().stream().map(TransactionKey::producerId).toList()))
-                .contains(List.of(1L)));
+                .contains(List.of()));
     publishToAll(api, "wide", 6, "new");
     assertEveryNodeReads("wide", partitionInGroup("wide", 4), "kept", "new");
     nodes.awaitInSync();
+  }
+
+  /** The keys select coordinators in both cells. Those of the healthy one remember the commits. */
+  private void assertResentTransactionsAreStoredOrFail(Api api, int partition) {
+    Map<String, String> outcomes = commitTransactions(api, partition);
+
+    assertThat(outcomes.values()).containsOnly("committed", "events_lost");
+    Stream<String> acknowledged =
+        outcomes.keySet().stream().filter(key -> outcomes.get(key).equals("committed"));
+    assertEveryNodeReads(
+        "tx", partition, Stream.concat(Stream.of("kept"), acknowledged).toArray(String[]::new));
+  }
+
+  /** Returns "committed" or the error code for each key, which is also the event's value. */
+  private static Map<String, String> commitTransactions(Api api, int partition) {
+    Map<String, String> outcomes = new LinkedHashMap<>();
+    for (int i = 0; i < 12; i++) {
+      String key = "key-" + i;
+      byte[] body =
+          "{\"events\":[{\"topic\":\"tx\",\"partition\":%d,\"value\":\"%s\"}]}"
+              .formatted(partition, key)
+              .getBytes(StandardCharsets.UTF_8);
+      Api.Response response =
+          await()
+              .until(
+                  () -> api.post("/transaction", body, "Idempotency-Key", key),
+                  answer -> answer.status() == 201 || answer.status() == 409);
+      outcomes.put(key, response.json().path("code").asString("committed"));
+    }
+    return outcomes;
   }
 
   private void beginTransactionInGroup4(String transactionalId, long producerId) {
