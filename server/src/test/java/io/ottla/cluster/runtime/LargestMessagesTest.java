@@ -89,6 +89,8 @@ class LargestMessagesTest {
     add(MessageShape.of(PARTITIONS), "replica_extents traffic_counters");
     add(MessageShape.of(PARTITIONS), "check_added_partitions");
     add(MessageShape.of(PARTITIONS, EPOCHS), "partition_changes");
+    add(MessageShape.of(PARTITIONS, 1), "stored_state");
+    add(MessageShape.of(ClusterIdentity.MAX_BROKERS + 1), "inspect_broker");
     add(MessageShape.of(LIMITS.of(StateKind.PRODUCERS)), "producers_last_used");
     add(MessageShape.of(NODES, ClusterIdentity.MAX_BROKERS, 3), "limits_after_split");
     add(MessageShape.of(1000).withText(1024), "placement_report list_quarantined");
@@ -107,7 +109,7 @@ class LargestMessagesTest {
     add(MessageShape.of().withBuffers(groupBytes), "consumer_groups find_consumer_group");
     add(MessageShape.of(groupBytes / 512), "members_last_seen");
     add(MessageShape.of(1000).withText(4096), "restore_group");
-    add(MessageShape.of(transactions, 3), "describe_transactions");
+    add(MessageShape.of(transactions, 3), "describe_transactions unfinished_transactions");
     // A queue's partitions in one of three data groups, each with its recent failures.
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3, 5), "query_queue");
   }
@@ -125,7 +127,7 @@ class LargestMessagesTest {
         MessageShape.of(BackupDamage.MAX_OBJECTS),
         "backup_report_damage backup_check backup_find_offloaded backup_repair_offloaded"
             + " backup_give_up");
-    add(MessageShape.of(), "end_term check_restore_space");
+    add(MessageShape.of(), "end_term check_restore_space query_restore");
   }
 
   private void add(MessageShape shape, String typeIds) {

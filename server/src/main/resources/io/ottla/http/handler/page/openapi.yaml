@@ -778,7 +778,7 @@ paths:
 
   /restore/{id}:
     parameters:
-      - {name: id, in: path, required: true, description: The id of the restore, schema: {type: string}}
+      - {name: id, in: path, required: true, description: The id of the restore, schema: {type: string}, example: 3f2c8a4e-6b1d-4c7a-9e50-d2b7f1a0c964}
     get:
       operationId: getRestore
       tags: [Operating]
