@@ -67,6 +67,10 @@ final class IncarnationTracker {
     if (previous.stale()) {
       return localFile;
     }
+    // Replaced nodes can be a majority of the old members, so the fence must outlast the report.
+    if (recentStatuses.stream().anyMatch(status -> status.reportsReplaced(localFile))) {
+      return persistIfDue(localFile, previous.superseded(), nowNanos);
+    }
     List<NodeStatus> statuses =
         recentStatuses.stream()
             .filter(status -> status.deploymentId().equals(localFile.deploymentId()))

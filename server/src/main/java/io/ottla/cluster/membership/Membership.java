@@ -34,9 +34,10 @@ public final class Membership {
 
   /** Instructions for the operator of a node for which {@link #isStale} is true. */
   public static final String STALE_NODE_MESSAGE =
-      "this node is fenced: its data directory is a stale copy, or a copy of it has been started"
-          + " elsewhere. If the node is running on another machine, stop this one permanently."
-          + " Otherwise, start it with an empty data directory and run ./ottla node replace";
+      "this node is fenced: it has been replaced, its data directory is a stale copy, or a copy of"
+          + " it has been started elsewhere. If the node is running on another machine, stop this"
+          + " one permanently. Otherwise, start it with an empty data directory and run ./ottla"
+          + " node replace";
 
   /** Instructions for the operator of a node for which {@link #hasDiverged} is true. */
   public static final String DIVERGED_NODE_MESSAGE =
@@ -102,13 +103,6 @@ public final class Membership {
     return file.deploymentId();
   }
 
-  /** Returns whether any peer reports that this node has been replaced. */
-  public boolean isReplaced() {
-    NodeFile localFile = file;
-    return statusTracker.latestStatusPerNode().stream()
-        .anyMatch(status -> status.reportsReplaced(localFile));
-  }
-
   /**
    * Returns whether this node has been removed from the deployment, according to the local view.
    */
@@ -116,7 +110,9 @@ public final class Membership {
     return removedNodes.get().contains(id());
   }
 
-  /** Returns whether this node is fenced because its data directory is a stale copy. */
+  /**
+   * Returns whether this node is fenced because it was replaced, or its directory is a stale copy.
+   */
   public boolean isStale() {
     return file.incarnations().stale();
   }

@@ -251,9 +251,6 @@ public final class Readiness {
     if (nodes.members().isRemoved()) {
       return Optional.of(REMOVED);
     }
-    if (nodes.members().isReplaced()) {
-      return Optional.of("this node was replaced by another node");
-    }
     if (nodes.members().hasDiverged()) {
       return Optional.of(Membership.DIVERGED_NODE_MESSAGE);
     }

@@ -230,6 +230,21 @@ class IncarnationTrackerTest {
     assertThat(first.isConnectedTo(third)).isTrue();
   }
 
+  /** The two replaced nodes are a majority of the old members, and outlive the report. */
+  @Test
+  void replacedNodesStayFencedOnceTheyHaveHeardOfIt() throws IOException {
+    NodeProcess replacement = first.startFromCopy();
+    List<UUID> members = List.of(UUID.randomUUID(), UUID.randomUUID(), third.file.uuid());
+    replacement.file = third.file.memberOf(third.file.deploymentId(), members, List.of(1, 2));
+
+    first.receive(List.of(replacement.status()));
+    first = first.startFromCopy();
+    exchangeStatuses(first, second);
+
+    assertThat(first.isFenced()).isTrue();
+    assertThat(second.isConnectedTo(first)).isFalse();
+  }
+
   @Test
   void unwritableDiskFencesNoNode() throws IOException {
     third.disk.failPowerAfter(0);

@@ -124,6 +124,11 @@ public record NodeIncarnations(
     return false;
   }
 
+  /** Returns a copy that is {@link #stale}, as if another directory had continued this node. */
+  public NodeIncarnations superseded() {
+    return withObserved(nextIncarnation().current());
+  }
+
   /**
    * Returns whether a peer's history contains all marks observed for it, locally or by the peer
    * itself.
