@@ -22,14 +22,14 @@ public record TokenSet(String text, List<String> revisions, List<Token> tokens) 
 
   /**
    * Returns whether this version equals the other one or was made from it, so that it undoes none
-   * of the other's changes. An edit by hand adds no revision, and counts only if it removes tokens.
+   * of the other's changes. An edit by hand adds no revision, and so does not count.
    */
   public boolean descendsFrom(TokenSet other) {
     if (other.revisions.isEmpty()) {
       return true;
     }
     return revisions.equals(other.revisions)
-        ? new HashSet<>(other.tokens).containsAll(tokens)
+        ? tokens.equals(other.tokens)
         : revisions.contains(other.revisions.getLast());
   }
 

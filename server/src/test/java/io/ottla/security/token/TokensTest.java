@@ -212,16 +212,29 @@ class TokensTest {
   }
 
   @Test
-  void editByHandCanRemoveATokenButNotBringItBack() throws Exception {
-    String secret = create("leaked").secret().reveal();
+  void editByHandChangesNothingAndIsAudited() throws Exception {
+    String secret = create("web").secret().reveal();
     String original = Files.readString(file.path());
     try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
       Files.writeString(file.path(), original.replaceFirst("(?s)(\"tokens\" : ).*", "$1[]}"));
       registry.pollNow();
-      assertThat(registry.authenticate(secret)).isEmpty();
 
-      Files.writeString(file.path(), original);
-      registry.pollNow();
+      assertThat(registry.authenticate(secret)).isPresent();
+      assertThat(auditedReloads()).hasSize(1).noneMatch(entry -> entry.startsWith("changed"));
+    }
+  }
+
+  @Test
+  void oldCopyDoesNotUndoARevocationThatWasMadeWhileTheServerWasStopped() throws Exception {
+    String secret = create("leaked").secret().reveal();
+    String original = Files.readString(file.path());
+    TokenRegistry.start(file, clock, auditLog).close();
+
+    commandLine(file.path()).revoke("leaked");
+    Files.writeString(file.path(), original);
+
+    var restarted = new TokenFile(new SystemDisk(), file.path());
+    try (TokenRegistry registry = TokenRegistry.start(restarted, clock, auditLog)) {
       assertThat(registry.authenticate(secret)).isEmpty();
     }
   }
