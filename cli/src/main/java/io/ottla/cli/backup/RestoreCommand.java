@@ -74,7 +74,10 @@ public final class RestoreCommand extends BackupSubcommand {
               + " changes. It is deleted only once its replacement is complete.")
   private @Nullable Boolean isRewind;
 
-  @Option(names = "--force", description = "Rewind the cluster although it has unfinished jobs.")
+  @Option(
+      names = "--force",
+      description =
+          "Rewind the cluster although it has unfinished jobs, or the rewind could not be undone.")
   private @Nullable Boolean isForced;
 
   @Option(
@@ -171,6 +174,12 @@ public final class RestoreCommand extends BackupSubcommand {
           .printMessage(
               "lost events: unknown. Anything that was acknowledged after that time may be"
                   + " missing");
+    }
+    if (restored.undoAt() != null) {
+      console()
+          .printMessage(
+              "to undo this: ottla restore %s --rewind --at %s"
+                  .formatted(restored.cluster(), restored.undoAt()));
     }
     if (from == null && !Boolean.TRUE.equals(isDrill) && !changesNothing()) {
       String name = cluster == null ? restored.cluster() : cluster;

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cluster the name of the target cluster
  * @param time the time of the restore point
+ * @param undoAt the time to which another rewind undoes this one, or null
  * @param lost the events that any restore with {@code accept_loss} has left out, and those that
  *     restored topics are known to have had after the restore point
  * @param lostEvents an upper bound on the events that the topics lack, or null if it is unknown
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 record RestoredBackup(
     String cluster,
     Instant time,
+    @Nullable String undoAt,
     List<EventRange> lost,
     @Nullable Long lostEvents,
     @Nullable Long lostJobs,
@@ -46,6 +48,7 @@ record RestoredBackup(
     return new RestoredBackup(
         fields.text("cluster"),
         fields.instant("time"),
+        fields.optionalText("undo_at"),
         fields.objects("lost", EventRange::of),
         fields.optionalNumber("lost_events"),
         fields.optionalNumber("lost_jobs"),

@@ -5,10 +5,13 @@ import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.restore.OwnHistory;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.SelectedBackup;
+import io.ottla.cluster.runtime.ClusterRestorer.RestoreOptions;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.RestoreLog;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -17,6 +20,40 @@ import java.util.UUID;
  * Thread-safe.
  */
 record Rewind(Cluster cluster) {
+  private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(1);
+
+  /** Throws {@code DATA_LOSS_NOT_ALLOWED} if it is already known that no undo will be possible. */
+  void requireReversible(RestoreOptions options) throws RestoreRejectedException {
+    if (options.isForced()) {
+      return;
+    }
+    if (options.from().isPresent()) {
+      throw irreversible("a rewind with \"from\" starts a new backup");
+    }
+    if (!cluster.backup().isHealthy()) {
+      throw irreversible("the cluster's backup is not active");
+    }
+  }
+
+  /**
+   * Backs up what the rewind discards, and returns the time to which another rewind undoes it.
+   * Without such a time, throws {@code DATA_LOSS_NOT_ALLOWED} unless the rewind is forced.
+   */
+  Optional<Instant> prepareUndo(RestoreOptions options) throws RestoreRejectedException {
+    Optional<RestorePoint> last = cluster.backup().flush(FLUSH_TIMEOUT);
+    if (last.isEmpty() && !options.isForced()) {
+      throw irreversible("the cluster's latest changes could not be backed up");
+    }
+    return last.filter(_ -> options.from().isEmpty())
+        .map(point -> Instant.ofEpochMilli(point.timeMs()));
+  }
+
+  private static RestoreRejectedException irreversible(String reason) {
+    return new RestoreRejectedException(
+        ErrorCode.DATA_LOSS_NOT_ALLOWED,
+        reason + ", so this rewind could not be undone. To proceed anyway, add \"force\"");
+  }
+
   /**
    * Throws {@code BACKUP_FENCED} unless the restore point is from the cluster's own history, and no
    * other server has taken over its backup.

@@ -111,7 +111,7 @@ final class DeletionFence {
                     instanceof ServiceResult.Ok<DeleteTopic>(DeleteTopic complete)
             ? complete
             : new DeleteTopic(topic.id(), losses.countBySource(), List.of(), 0);
-    cluster.backup().flush(remaining());
+    var _ = cluster.backup().flush(remaining());
     return command;
   }
 

@@ -19,6 +19,7 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.Operation;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -71,7 +72,6 @@ class RewindTest {
       createCluster(api);
       String good = populate(api);
       publish(api, "worse");
-      String latest = backUp(api);
       api.restore("cluster=c&at=" + good, "{}").problem(400, "cluster_required");
 
       JsonNode result = api.restore(rewindTo(good), "{}").ok(201);
@@ -80,8 +80,28 @@ class RewindTest {
       assertThat(result.required("time").asString()).isEqualTo(good);
       assertThat(result.required("lost_events").isNull()).isTrue();
       backUp(api);
-      api.restore(rewindTo(latest), "{}").ok(201);
+      api.restore(rewindTo(result.required("undo_at").asString()), "{}").ok(201);
       assertThat(values(api)).containsExactly("good", "bad", "worse");
+    }
+  }
+
+  @Test
+  void rewindThatCouldNotBeUndoneNeedsForce() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      faulty.inject(
+          Fault.UNAVAILABLE,
+          request -> request.key().contains("/wal/") && request.operation() == Operation.CREATE);
+      publish(api, "worse");
+
+      api.restore(rewindTo(good), "{}").problem(409, "data_loss_not_allowed");
+
+      assertThat(values(api)).containsExactly("good", "bad", "worse");
+      assertThat(api.restore(rewindTo(good) + "&force=true", "{}").ok(201).has("undo_at"))
+          .isFalse();
+      assertThat(values(api)).containsExactly("good");
     }
   }
 
@@ -128,7 +148,8 @@ class RewindTest {
       api.restore(undo + "&dry_run=true", "{}").problem(409, "topic_exists");
       publish(api, "job");
       api.restore(rewindTo(good), "{}").problem(409, "data_loss_not_allowed");
-      assertThat(api.restore(rewindTo(good) + "&force=true", "{}").ok(201)).isEqualTo(cluster);
+      JsonNode rewound = api.restore(rewindTo(good) + "&force=true", "{}").ok(201);
+      assertThat(rewound.asObject().<JsonNode>without("undo_at")).isEqualTo(cluster);
     }
   }
 

@@ -160,7 +160,8 @@ class TwoServersModelTest {
         case CREATE_CLUSTER -> api.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}");
         case RESTORE -> api.restore(restore, "{}");
         case RESTORE_EARLIER -> api.restore(restore + "&at=" + oldestRestorePoint(), "{}");
-        case REWIND -> api.restore("cluster=c&rewind=true&at=" + oldestRestorePoint(), "{}");
+        case REWIND ->
+            api.restore("cluster=c&rewind=true&force=true&at=" + oldestRestorePoint(), "{}");
         case DRILL -> api.restore(restore + "&drill=true", "{}");
         case RESTORE_TOPIC -> api.restore(restore + "&topics=t", "{}");
         case RESTORE_FROM_COPY -> api.restore("from=" + directory.resolve("copy"), "{}");

@@ -140,7 +140,8 @@ public final class RestoreBackup {
    * @param takesOver whether to proceed even though another server still writes this backup
    * @param isDrill whether the cluster never writes to the bucket, and starts with paused webhooks
    * @param isRewind whether it replaces the running cluster that the selector names
-   * @param isForced whether a rewind proceeds although that cluster has unfinished jobs
+   * @param isForced whether a rewind proceeds although that cluster has unfinished jobs, or it
+   *     could not be undone
    */
   public record ClusterRequest(
       boolean takesOver, boolean isDrill, boolean isRewind, boolean isForced) {}
@@ -220,7 +221,11 @@ public final class RestoreBackup {
             .with("force", Optional.of(true).filter(_ -> request.isForced()));
     var options =
         new ClusterRestorer.RestoreOptions(
-            selector.from(), request.takesOver(), request.isDrill(), selector.acceptsLoss());
+            selector.from(),
+            request.takesOver(),
+            request.isDrill(),
+            selector.acceptsLoss(),
+            request.isForced());
     return audit.end(
         run(
             selector,

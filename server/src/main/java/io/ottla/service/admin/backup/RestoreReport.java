@@ -6,6 +6,7 @@ import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.platform.json.JsonMappers;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
@@ -21,6 +22,7 @@ final class RestoreReport {
       String cluster,
       long restorePoint,
       Instant time,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> undoAt,
       OptionalLong lostEvents,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost) {}
 
@@ -43,12 +45,13 @@ final class RestoreReport {
    * The number of lost events is unknown. A cluster acknowledges events until the moment that it is
    * lost, deleted or replaced, and the last of them are in no restore point.
    */
-  static String ofCluster(RestorePointSummary point) {
+  static String ofCluster(RestorePointSummary point, Optional<Instant> undoAt) {
     return MAPPER.writeValueAsString(
         new ClusterJson(
             point.cluster(),
             point.restorePoint(),
             point.time(),
+            undoAt,
             OptionalLong.empty(),
             point.lost()));
   }
