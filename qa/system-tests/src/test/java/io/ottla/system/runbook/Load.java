@@ -235,7 +235,7 @@ final class Load implements AutoCloseable {
 
   /**
    * Stops the load, sends all earlier requests again, and asserts that every event that is then
-   * acknowledged can be read. A request may be rejected instead.
+   * acknowledged can be read. Only a transaction may be rejected instead.
    */
   void assertResentRequestsAreStored() throws InterruptedException, ExecutionException {
     stop();
@@ -245,6 +245,9 @@ final class Load implements AutoCloseable {
           await().pollDelay(Duration.ZERO).until(() -> send(request), Optional::isPresent).get();
       if (isAck(reply)) {
         acked.addAll(request.events());
+      } else {
+        assertThat(request.key()).as("the key of a rejected request: %s", reply).isPresent();
+        assertThat(reply.toString()).contains("events_lost");
       }
     }
     assertThat(acked).isNotEmpty();

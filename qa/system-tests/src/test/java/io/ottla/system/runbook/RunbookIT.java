@@ -32,6 +32,7 @@ import tools.jackson.databind.JsonNode;
 @Tag("soak")
 class RunbookIT {
   private static final Pattern TIME = Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d:.]+Z");
+  private static final Pattern METADATA_GROUP = Pattern.compile("group 0\\b");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
@@ -400,7 +401,7 @@ class RunbookIT {
 
   /**
    * Asserts that an unclean recovery has lost events, but none that was acknowledged before the
-   * survivor's last entries. Returns them.
+   * survivor's last entries in the data groups. Returns them.
    */
   private Set<Load.Event> assertHealthyWithReportedLoss(String report) throws Exception {
     machines.awaitHealthy();
@@ -409,7 +410,7 @@ class RunbookIT {
     Instant lastEntry =
         report
             .lines()
-            .filter(line -> TIME.matcher(line).find())
+            .filter(line -> TIME.matcher(line).find() && !METADATA_GROUP.matcher(line).find())
             .map(RunbookIT::firstTimeIn)
             .min(Instant::compareTo)
             .orElseThrow();
