@@ -12,8 +12,8 @@ class NodeRecoverCellsCommandTest {
       """
       {"executed":%s,"lost":[2,3],"warnings":["the loss is unknown"],"cells":[
         {"cluster":"main","brokers":[1,2,3],"lost_brokers":[2,3],"node":4,"obstacle":%s,"groups":[
-          {"group":0,"broker":1,"last_entry_at":"2026-01-31T12:00:00Z"},
-          {"group":1,"broker":1,"last_entry_at":null}]}]}
+          {"group":0,"broker":1,"last_entry_at":"2026-01-31T12:00:00Z","last_contact_at":"2026-01-31T12:05:00Z"},
+          {"group":1,"broker":1,"last_entry_at":null,"last_contact_at":null}]}]}
       """;
 
   @AutoClose private Shell shell;
@@ -30,7 +30,8 @@ class NodeRecoverCellsCommandTest {
     var result = shell.run("node", "recover-cells");
 
     assertThat(result.out())
-        .contains("DATA LOSS: the loss is unknown", "2026-01-31T12:00:00Z", "an unknown time");
+        .contains("DATA LOSS: the loss is unknown", "2026-01-31T12:00:00Z", "an unknown time")
+        .contains("last heard from a leader at 2026-01-31T12:05:00Z");
     assertThat(result.err()).contains("node recover-cells --lost 2,3 --execute");
     assertThat(shell.server.received().getFirst().body()).contains("\"execute\":false");
   }

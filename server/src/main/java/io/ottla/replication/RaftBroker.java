@@ -234,7 +234,10 @@ public final class RaftBroker implements AutoCloseable {
     Path journal = files(hosted.replica().spec()).journal();
     return Optional.of(
         new JournalEnd(
-            status.term(), index, JournalScan.lastProposalTime(config.disk(), journal, index)));
+            status.term(),
+            index,
+            JournalScan.lastProposalTime(config.disk(), journal, index),
+            hosted.replica().sinceLeaderContact().map(Duration::toMillis)));
   }
 
   /**

@@ -39,13 +39,16 @@ record CellRecoveryReport(
    * A Raft group that continues from the replica of one broker.
    *
    * @param lastEntryAt when a leader wrote that replica's last entry, if that is known
+   * @param lastContactAt when it last heard from a leader, if it has not restarted since
    */
-  record Group(int group, int broker, Optional<String> lastEntryAt) {
+  record Group(
+      int group, int broker, Optional<String> lastEntryAt, Optional<String> lastContactAt) {
     private static Group of(Fields fields) {
       return new Group(
           fields.integer("group"),
           fields.integer("broker"),
-          Optional.ofNullable(fields.optionalText("last_entry_at")));
+          Optional.ofNullable(fields.optionalText("last_entry_at")),
+          Optional.ofNullable(fields.optionalText("last_contact_at")));
     }
   }
 

@@ -61,11 +61,15 @@ final class NodeRecoverCells extends NodeAdminCommand {
     for (CellRecoveryReport.Group group : cell.groups()) {
       console()
           .printLine(
-              "  group %d continues from broker %d, whose last entry from a leader is of %s"
+              "  group %d continues from broker %d, whose last entry from a leader is of %s%s"
                   .formatted(
                       group.group(),
                       group.broker(),
-                      group.lastEntryAt().orElse("an unknown time")));
+                      group.lastEntryAt().orElse("an unknown time"),
+                      group
+                          .lastContactAt()
+                          .map(time -> ", and which last heard from a leader at " + time)
+                          .orElse("")));
     }
     cell.obstacle().ifPresent(obstacle -> console().printLine("  obstacle: " + obstacle));
   }

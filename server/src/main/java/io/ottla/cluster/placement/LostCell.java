@@ -102,7 +102,8 @@ public record LostCell(
       if (member.isStopped()) {
         return Optional.of(
             ("broker %d is not running on node %d, which may still have its data: start it or wait"
-                    + " for it. If its data is lost, stop that node")
+                 + " for it, also if a recovery has just begun. Only if its data is lost, stop that"
+                 + " node")
                 .formatted(member.name().broker(), topology.hostOf(member.name())));
       }
     }

@@ -1,6 +1,8 @@
 package io.ottla.replication.replica;
 
 import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Tracks whether a replica has applied everything that its leader had at some time in the last ten
@@ -20,9 +22,11 @@ final class CatchUpTracker {
   private long targetNanos;
   private boolean hasCaughtUp;
   private long caughtUpNanos;
+  private OptionalLong contactNanos = OptionalLong.empty();
 
   /** Records the last index of a leader, which may be the replica itself. */
   synchronized void onLeaderContact(long leaderLastIndex, long appliedIndex, long nowNanos) {
+    contactNanos = OptionalLong.of(nowNanos);
     advance(appliedIndex);
     // A lower index replaces the target, because a new leader may have truncated entries.
     if (leaderLastIndex <= targetIndex) {
@@ -34,6 +38,11 @@ final class CatchUpTracker {
   synchronized boolean isCaughtUp(long appliedIndex, long nowNanos) {
     advance(appliedIndex);
     return hasCaughtUp && nowNanos - caughtUpNanos <= MAX_LAG.toNanos();
+  }
+
+  /** Returns the time since the last {@link #onLeaderContact}, or empty if there was none. */
+  synchronized Optional<Duration> sinceContact(long nowNanos) {
+    return contactNanos.stream().mapToObj(nanos -> Duration.ofNanos(nowNanos - nanos)).findAny();
   }
 
   private void advance(long appliedIndex) {

@@ -19,6 +19,7 @@ import io.ottla.replication.journal.JournalledStateMachine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -382,6 +383,11 @@ public final class GroupReplica extends JournalledStateMachine {
     }
     catchUp.onLeaderContact(
         leaderLastIndex, getLastAppliedTermIndex().getIndex(), System.nanoTime());
+  }
+
+  /** Returns the time since it last heard from a leader or was one, if it has since it started. */
+  public Optional<Duration> sinceLeaderContact() {
+    return catchUp.sinceContact(System.nanoTime());
   }
 
   /**

@@ -62,8 +62,10 @@ public final class RecoverCells {
    *
    * @param broker the broker whose replica is kept
    * @param lastEntryAt when a leader wrote the last proposal that the replica has, if that is known
+   * @param lastContactAt when it last heard from a leader or was one, if it has since it started
    */
-  public record GroupReport(int group, int broker, Optional<Instant> lastEntryAt) {}
+  public record GroupReport(
+      int group, int broker, Optional<Instant> lastEntryAt, Optional<Instant> lastContactAt) {}
 
   /**
    * Finds the lost cells, and optionally starts to recover those without an obstacle.
@@ -143,13 +145,20 @@ public final class RecoverCells {
     return ServiceResult.rejected(ErrorCode.RECOVERY_REJECTED, reason);
   }
 
-  private static CellReport describe(String cluster, LostCell cell) {
+  private CellReport describe(String cluster, LostCell cell) {
     List<GroupReport> groups = new ArrayList<>();
     cell.survivors()
         .forEach(
             (group, survivor) ->
                 groups.add(
-                    new GroupReport(group, survivor.broker(), survivor.journalEnd().writtenAt())));
+                    new GroupReport(
+                        group,
+                        survivor.broker(),
+                        survivor.journalEnd().writtenAt(),
+                        survivor
+                            .journalEnd()
+                            .sinceLeaderContactMs()
+                            .map(deployment.clock().instant()::minusMillis))));
     return new CellReport(
         cluster,
         cell.brokers(),

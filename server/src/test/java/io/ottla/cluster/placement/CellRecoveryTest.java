@@ -82,7 +82,8 @@ class CellRecoveryTest {
 
   private static Member running(BrokerName name, List<Integer> groups) {
     Map<Integer, JournalEnd> replicas = new HashMap<>();
-    groups.forEach(group -> replicas.put(group, new JournalEnd(5, 100, Optional.empty())));
+    groups.forEach(
+        group -> replicas.put(group, new JournalEnd(5, 100, Optional.empty(), Optional.empty())));
     return new Member(name, true, false, replicas);
   }
 
@@ -106,7 +107,8 @@ class CellRecoveryTest {
   @Test
   void emptyReplicaOfAnEarlierRecoveryIsNoSurvivor() {
     Map<Integer, JournalEnd> empty = new HashMap<>();
-    GROUPS.forEach(group -> empty.put(group, new JournalEnd(10_005, -1, Optional.empty())));
+    GROUPS.forEach(
+        group -> empty.put(group, new JournalEnd(10_005, -1, Optional.empty(), Optional.empty())));
     List<Member> members =
         IntStream.of(1, 2, 3)
             .mapToObj(id -> new Member(name(id), id == 2, false, id == 2 ? empty : Map.of()))

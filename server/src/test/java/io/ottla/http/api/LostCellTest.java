@@ -72,6 +72,7 @@ class LostCellTest {
     assertThat(plan.at("/cells/0/groups").findValuesAsString("last_entry_at"))
         .hasSize(4)
         .allMatch(time -> !Instant.parse(time).isAfter(stoppedAt));
+    assertThat(plan.at("/cells/0/groups").findValues("last_contact_at")).hasSize(4);
     assertThat(plan.at("/cells/0/obstacle").asString()).contains("replace the lost nodes");
 
     recoverWithTwoNewNodes(api);

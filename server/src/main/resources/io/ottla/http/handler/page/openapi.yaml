@@ -707,7 +707,7 @@ paths:
           schema: {type: boolean, default: false}
         - name: force
           in: query
-          description: 'Whether to rewind a cluster although it has unfinished jobs or dead letters'
+          description: 'Whether to rewind a cluster although it has unfinished jobs or dead letters, or the rewind could not be undone'
           schema: {type: boolean, default: false}
         - name: dry_run
           in: query
@@ -5797,6 +5797,7 @@ components:
             cluster: {type: string}
             restore_point: {type: integer, format: int64, description: The number of the restore point}
             time: {type: string, format: date-time, description: The restore point has everything that was acknowledged before this time}
+            undo_at: {type: string, format: date-time, description: The time to which another rewind undoes this one. Absent if there is none.}
             lost_events: {type: [integer, 'null'], format: int64, description: 'An upper bound on the acknowledged events that are missing. It counts `lost`, and the events of Kafka transactions that were open at the restore point. Null if it is unknown, as it is for an entire cluster. Anything that was acknowledged after `time` may then be lost.'}
             lost_jobs: {type: [integer, 'null'], format: int64, description: 'For topics: an upper bound on the unfinished jobs and dead letters that do not return to their queues, or null if it is unknown'}
             topics: {type: array, items: {type: string}}
@@ -6205,7 +6206,7 @@ components:
     SurvivingReplica:
       type: object
       additionalProperties: false
-      required: [group, broker, last_entry_at]
+      required: [group, broker, last_entry_at, last_contact_at]
       properties:
         group: {type: integer, description: The Raft group. Group 0 is the metadata group.}
         broker: {type: integer, description: The broker whose replica is kept}
@@ -6213,6 +6214,10 @@ components:
           type: [string, 'null']
           format: date-time
           description: When a leader wrote the last entry that the replica has. How much was acknowledged later is unknown. Null if the time is unknown too.
+        last_contact_at:
+          type: [string, 'null']
+          format: date-time
+          description: When the replica last heard from a leader, or was one. It may have lagged even then. Null if it has restarted since.
     Nodes:
       type: object
       required: [nodes, moves, waiting]
