@@ -149,7 +149,7 @@ class RewindTest {
       publish(api, "job");
       api.restore(rewindTo(good), "{}").problem(409, "data_loss_not_allowed");
       JsonNode rewound = api.restore(rewindTo(good) + "&force=true", "{}").ok(201);
-      assertThat(rewound.asObject().<JsonNode>without("undo_at")).isEqualTo(cluster);
+      assertThat(rewound.asObject().without("undo_at")).isEqualTo(cluster);
     }
   }
 
