@@ -31,6 +31,9 @@ var DamagedObject;
 /** @typedef {{cluster: string, name: string, topic_id: string, deleted_at: string, recreated: boolean}} */
 var DeletedTopic;
 
+/** @typedef {{lost_events: ?number, lost_jobs: ?number}} */
+var RestoreLoss;
+
 /** @typedef {{bucket: string, error: ?string, clusters: !Array<!BackupEntry>, deleted_topics: (!Array<!DeletedTopic>|undefined)}} */
 var BackupListing;
 

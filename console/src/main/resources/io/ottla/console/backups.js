@@ -287,8 +287,10 @@ async function resultOf(started) {
   return status.result;
 }
 
-function describeLoss({ lost_events: events, lost_jobs: jobs }) {
-  if (events === null) {
+/** @param {!RestoreLoss} loss */
+function describeLoss(loss) {
+  const { lost_events: events, lost_jobs: jobs } = loss;
+  if (events === null || jobs === null) {
     return 'It is unknown how many later events and jobs are missing.';
   }
   return events + jobs === 0
