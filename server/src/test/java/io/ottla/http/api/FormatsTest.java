@@ -1,6 +1,7 @@
 package io.ottla.http.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.api.Api.Response;
@@ -10,7 +11,9 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -37,6 +40,39 @@ class FormatsTest {
 
   private static Response postNdjson(String query, String body) {
     return api.post("/events?" + query, body.getBytes(UTF_8), "Content-Type", NDJSON);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, 1048576, 30", "100, 2000, 1"})
+  void readContinuesAfterTheCursorOfEachEvent(int partitions, int maxBytes, int minPageSize) {
+    String topic = "cursors-" + partitions;
+    api.post("/topic", "{\"name\":\"%s\",\"partitions\":%d}".formatted(topic, partitions)).ok(201);
+    String lines =
+        IntStream.range(0, 30)
+            .mapToObj("{\"key\":\"k%1$d\",\"value\":%1$d}\n"::formatted)
+            .collect(joining());
+    postNdjson("topic=" + topic, lines).ok(201);
+    String read = "/events?partition=all&topic=" + topic;
+
+    Response response = api.get(read + "&cursors=true&max_bytes=" + maxBytes);
+
+    JsonNode page = response.ok(200);
+    assertThat(page.get("events").size()).isGreaterThanOrEqualTo(minPageSize);
+    assertThat(
+            page.get("events").findValuesAsString("cursor").stream().mapToInt(String::length).sum())
+        .isLessThan(maxBytes);
+    List<String> remaining = new ArrayList<>(uids(read));
+    for (JsonNode event : page.get("events")) {
+      assertThat(remaining.remove(event.get("uid").asString())).isTrue();
+      assertThat(uids(read + "&cursor=" + event.get("cursor").asString()))
+          .containsExactlyInAnyOrderElementsOf(remaining);
+    }
+    assertThat(uids(read + "&cursor=" + page.get("cursor").asString()))
+        .containsExactlyInAnyOrderElementsOf(remaining);
+  }
+
+  private static List<String> uids(String target) {
+    return api.get(target).ok(200).get("events").findValuesAsString("uid");
   }
 
   private static String read(String topic, int partition) {

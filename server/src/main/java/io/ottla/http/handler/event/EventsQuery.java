@@ -131,12 +131,19 @@ final class EventsQuery {
     return format;
   }
 
-  /** Returns whether the client requested cursor lines between the events. */
-  boolean includeCursors() throws InvalidJsonException {
+  /** Returns whether the client requested cursor lines, or in JSON a cursor in each event. */
+  boolean includeCursors() throws InvalidJsonException, ProblemException {
     boolean requested = fields.bool("cursors").orElse(false);
-    if (requested && format != ResponseFormat.LINES && format != ResponseFormat.LINE_STREAM) {
+    boolean isSupported =
+        switch (format) {
+          case LINES, LINE_STREAM -> true;
+          case JSON -> !requested || source() == Source.TOPIC;
+          case SERVER_SENT_EVENTS -> false;
+        };
+    if (requested && !isSupported) {
       throw InvalidJsonException.field(
-          "cursors", "\"cursors\" requires Accept: application/x-ndjson.");
+          "cursors",
+          "\"cursors\" requires Accept: application/x-ndjson, or JSON with partition=all.");
     }
     return requested;
   }

@@ -68,7 +68,7 @@ public final class GetEvents implements RequestHandler {
     EventsQuery query = EventsQuery.parse(request);
     boolean includeCursors = query.includeCursors();
     return switch (query.format()) {
-      case JSON -> readAsJson(query, request.client());
+      case JSON -> readAsJson(query, request.client(), includeCursors);
       case LINES ->
           switch (query.source()) {
             case PARTITION -> fetchAsLines(query, includeCursors);
@@ -91,7 +91,7 @@ public final class GetEvents implements RequestHandler {
     };
   }
 
-  private Reply readAsJson(EventsQuery query, WaitingClient client)
+  private Reply readAsJson(EventsQuery query, WaitingClient client, boolean includeCursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
     boolean asText = query.valuesAsText();
     return Reply.json(
@@ -100,9 +100,13 @@ public final class GetEvents implements RequestHandler {
           case PARTITION ->
               ReadJson.encodeFetch(
                   RequestHandler.orProblem(reader.fetch(query.fetchRequest())), asText);
-          case TOPIC ->
-              ReadJson.encodeTopic(
-                  RequestHandler.orProblem(reader.poll(query.topicRequest())), asText);
+          case TOPIC -> {
+            TopicRequest request = query.topicRequest();
+            TopicEvents result = RequestHandler.orProblem(reader.poll(request));
+            yield includeCursors
+                ? ReadJson.encodeTopicWithCursors(result, request.limits())
+                : ReadJson.encodeTopic(result, asText);
+          }
           case CONSUMER ->
               ReadJson.encodePoll(
                   RequestHandler.orProblem(reader.poll(query.pollRequest(), client)), asText);

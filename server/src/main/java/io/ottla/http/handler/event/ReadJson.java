@@ -1,5 +1,7 @@
 package io.ottla.http.handler.event;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
@@ -8,6 +10,7 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.StoredRecord;
@@ -18,6 +21,7 @@ import java.util.List;
 final class ReadJson {
   private static final int RESPONSE_OVERHEAD_BYTES = 512;
   private static final int EVENT_OVERHEAD_BYTES = 176;
+  private static final int CURSOR_OVERHEAD_BYTES = 16;
 
   private ReadJson() {}
 
@@ -37,7 +41,7 @@ final class ReadJson {
   }
 
   static JsonBuffer encodePoll(PollResult result, boolean asText) {
-    JsonBuffer out = newBuffer(result.records());
+    JsonBuffer out = new JsonBuffer(estimatePageSize(result.records()));
     out.raw("{\"consumer_id\":").number(result.consumerId());
     out.raw(",\"group\":").string(result.group());
     out.raw(",\"cluster\":").string(result.cluster());
@@ -52,7 +56,7 @@ final class ReadJson {
   }
 
   static JsonBuffer encodeTopic(TopicEvents result, boolean asText) {
-    JsonBuffer out = newBuffer(result.records());
+    JsonBuffer out = new JsonBuffer(estimatePageSize(result.records()));
     out.raw("{\"topic\":").string(result.topic());
     out.raw(",\"cluster\":").string(result.cluster());
     writeEventsAndCursor(out, result.records(), result.cursor().encode(), result.skipped(), asText);
@@ -60,12 +64,58 @@ final class ReadJson {
     return out.raw('}');
   }
 
-  private static JsonBuffer newBuffer(List<PartitionRecords> partitions) {
+  /**
+   * Encodes a page in which each event has the cursor after it. A cursor grows with the number of
+   * partitions, so the page ends early if the cursors alone would exceed {@code max_bytes}, or if
+   * there is no memory for them.
+   */
+  static JsonBuffer encodeTopicWithCursors(TopicEvents result, ReadLimits limits) {
+    String pageCursor = result.cursor().encode();
+    int cursorBytes = pageCursor.length() + CURSOR_OVERHEAD_BYTES;
+    int available = result.records().stream().mapToInt(records -> records.records().size()).sum();
+    int count = Math.min(available, Math.max(1, limits.maxBytes() / cursorBytes));
+    if (count > 1 && !limits.memory().tryReserve((long) count * cursorBytes)) {
+      count = 1;
+    }
+
+    JsonBuffer out = new JsonBuffer(estimatePageSize(result.records()) + count * cursorBytes);
+    out.raw("{\"topic\":").string(result.topic());
+    out.raw(",\"cluster\":").string(result.cluster());
+    out.raw(",\"events\":[");
+    byte[] lastCursor = writeEventsWithCursors(out, result, count, limits.asText());
+    String cursor = count < available ? new String(lastCursor, US_ASCII) : pageCursor;
+    writeCursorAndSkipped(out.raw(']'), cursor, result.skipped());
+    writeScan(out, result.scan());
+    return out.raw('}');
+  }
+
+  /** Writes the first {@code count} events, and returns the cursor after them. */
+  private static byte[] writeEventsWithCursors(
+      JsonBuffer out, TopicEvents result, int count, boolean asText) {
+    byte[] cursor = result.ids().start();
+    int written = 0;
+    for (int i = 0; i < result.records().size(); i++) {
+      PartitionRecords records = result.records().get(i);
+      var source = new EventJson.Source(records.topic(), records.partition());
+      for (StoredRecord event : records.records()) {
+        if (written == count) {
+          return cursor;
+        }
+        EventJson.writeEvent(written++ == 0 ? out : out.raw(','), source, event, asText);
+        cursor = result.ids().after(i, event.offset() + 1);
+        out.truncateTo(out.lengthBytes() - 1); // reopens the event's object
+        out.raw(",\"cursor\":\"").raw(cursor, 0, cursor.length).raw("\"}");
+      }
+    }
+    return cursor;
+  }
+
+  private static int estimatePageSize(List<PartitionRecords> partitions) {
     int size = RESPONSE_OVERHEAD_BYTES;
     for (PartitionRecords records : partitions) {
       size += estimateSize(records.records());
     }
-    return new JsonBuffer(size);
+    return size;
   }
 
   private static void writeEventsAndCursor(
@@ -81,7 +131,11 @@ final class ReadJson {
           writeEvents(
               out, records.topic(), records.partition(), records.records(), needsComma, asText);
     }
-    out.raw("],\"cursor\":").string(cursor);
+    writeCursorAndSkipped(out.raw(']'), cursor, skipped);
+  }
+
+  private static void writeCursorAndSkipped(JsonBuffer out, String cursor, List<Skipped> skipped) {
+    out.raw(",\"cursor\":").string(cursor);
     if (!skipped.isEmpty()) {
       writeSkipped(out.raw(','), skipped);
     }

@@ -1696,7 +1696,9 @@ paths:
           schema: {type: boolean}
         - name: cursors
           in: query
-          description: 'With `application/x-ndjson`: whether to include `{"cursor":"…"}` lines, which mark positions to resume from'
+          description: |
+            With `application/x-ndjson`: whether to include `{"cursor":"…"}` lines, which mark positions to resume from.
+            With `application/json` and `partition=all`: whether each event has a `cursor`.
           schema: {type: boolean, default: false}
         - name: lastEventId
           in: query
@@ -6830,6 +6832,7 @@ components:
         partition: {type: integer}
         offset: {type: integer, format: int64}
         timestamp: {description: Milliseconds since the Unix epoch, type: integer, format: int64}
+        cursor: {description: 'With `cursors=true`: the position after this event, at which a read or stream can continue', type: string}
         delivery: {description: 'In a queue: the delivery count', type: integer}
         lease: {description: 'In a queue: the lease for this individual event', type: string}
         state: {description: For a job, type: string, x-extensible-enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
