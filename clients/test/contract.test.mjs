@@ -2,7 +2,13 @@
 //
 // Each library has a test program with the arguments `work|consume|read NAME HANDLER CONCURRENCY`. Its handler prints
 // "start OFFSET DELIVERY", and then does what the event's value says, such as "fail", or "wait" until $FINISH_FILE exists. On SIGTERM,
-// the program stops its client and logs "stopping". A second SIGTERM forces the stop.
+// the program stops its client and logs "stopping". A second SIGTERM forces the stop. The action "slow" takes 250 ms.
+//
+// With the arguments `publish NAME one|many COUNT`, it publishes one event and waits for it, or sends COUNT events of 4,000 bytes through
+// a producer and flushes. It then prints "stored", or "failed CODE", and returns without calling exit. SIGTERM cancels a publish of one.
+//
+// These variables are optional: TIMEOUT_MS is the deadline of a call, SESSION_TIMEOUT_MS is the session timeout of a consumer, and
+// TOKEN_PATH is a file that the client's token function reads.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -34,6 +40,7 @@ const clients = {
   CLI: {
     command(mode, name, handler, concurrency) {
       const program = handler === 'handle' ? ['sh', 'contract-command.sh'] : [handler];
+      if (mode === 'publish') return ['sh', '-c', `printf '%04000d\\n' $(seq ${concurrency}) | ottla produce ${name} && echo stored`];
       if (mode === 'work') return ['ottla', 'work', name, '--concurrency', concurrency, '--postpone', '1h', '--', ...program];
       return ['ottla', 'consume', name, '--follow', '--format', 'start %o 1\\n%v\\n', ...(mode === 'consume' ? ['--group', name] : [])];
     },
@@ -54,9 +61,9 @@ class Program {
   output = '';
   log = '';
 
-  constructor(t, [command, ...args], url) {
+  constructor(t, [command, ...args], variables) {
     this.finishFile = `finish-${randomUUID()}`;
-    const env = { ...process.env, OTTLA_URL: url, FINISH_FILE: this.finishFile };
+    const env = { ...process.env, ...variables, FINISH_FILE: this.finishFile };
     this.child = spawn(command, args, { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
     this.child.stdout.on('data', (data) => (this.output += data));
     this.child.stderr.on('data', (data) => (this.log += data));
@@ -93,14 +100,15 @@ class Program {
 
 /** The fixture of one case for one client: a topic, a queue or group of the same name, and a proxy. */
 class Fixture {
-  /** Sees the body of each request of the client. It may return another body, or throw to drop the request. */
+  /** Sees the body of each request of the client. It may return another body or a `Response`, or throw to drop the request. */
   intercept = () => {};
   concurrency = 1;
+  variables = {};
 
   static async create(t, server, client, name) {
     const fixture = Object.assign(new Fixture(), { t, server, client, name });
     await server.request('/topic', { name, partitions: 1 });
-    fixture.proxy = await startProxy(t, server.url, async (body) => (await fixture.intercept(String(body))) ?? body);
+    fixture.proxy = await startProxy(t, server.url, async (body, request) => (await fixture.intercept(String(body), request)) ?? body);
     return fixture;
   }
 
@@ -110,7 +118,30 @@ class Fixture {
   }
 
   start(mode, handler = 'handle') {
-    return new Program(this.t, this.client.command(mode, this.name, handler, String(this.concurrency)), this.proxy.url);
+    const command = this.client.command(mode, this.name, handler, String(this.concurrency));
+    return new Program(this.t, command, { OTTLA_URL: this.proxy.url, ...this.variables });
+  }
+
+  startPublisher(count) {
+    this.concurrency = count;
+    return this.start('publish', count === 1 ? 'one' : 'many');
+  }
+
+  /** Answers the next requests as gateways do while the server is away, each in another way. Resolves after the last. */
+  async failAtGateway() {
+    const errors = [
+      new Response('404 page not found', { status: 404 }),
+      new Response('<h1>Error</h1>', { status: 500, headers: { 'Content-Type': 'text/html' } }),
+      new Response('{"title":"Unavailable"}', { status: 503, headers: { 'Content-Type': 'application/problem+json' } }),
+      new Response('<h1>Web server is down</h1>', { status: 521, headers: { 'Content-Type': 'text/html' } }),
+    ];
+    this.intercept = () => errors.shift();
+    await until(() => errors.length === 0);
+  }
+
+  /** Accepts all further requests, and never answers them. Resolves when the first has arrived. */
+  stopResponding() {
+    return new Promise((resolve) => (this.intercept = () => new Promise(() => resolve())));
   }
 
   async createQueue(values, settings) {
@@ -127,10 +158,8 @@ class Fixture {
     return this.server.request(`/queue/${this.name}${path}`, body);
   }
 
-  async alterQueue(changes) {
-    const request = { method: 'PATCH', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(changes) };
-    const response = await fetch(`${this.server.url}/queue/${this.name}`, request);
-    assert.ok(response.ok, await response.text());
+  alterQueue(changes) {
+    return this.server.request(`/queue/${this.name}`, changes, 'PATCH');
   }
 
   awaitCounts(expected) {
@@ -207,6 +236,35 @@ async function forceStop(fixture, action) {
 
   assert.notEqual(await worker.exitCode, 0);
   await fixture.assertUntried(...actions.keys());
+}
+
+async function readThroughGatewayErrors(fixture, mode) {
+  await fixture.publish(['ok']);
+  const failures = fixture.failAtGateway();
+  const program = fixture.start(mode);
+  await Promise.all([failures, program.awaitCalls(1)]);
+
+  assert.match(program.log, /404/);
+  return program;
+}
+
+/** Stops a program whose handler has finished, but whose acknowledgement or commit gets no response. */
+async function stopWithoutResponses(fixture, program) {
+  await program.awaitCalls(1);
+  const firstRequest = fixture.stopResponding();
+  program.finishHandler();
+  await firstRequest;
+  const stoppedAtMs = performance.now();
+  program.child.kill('SIGTERM');
+
+  await program.exitCode;
+  assert.ok(performance.now() - stoppedAtMs < 10_000, `The stop took ${performance.now() - stoppedAtMs} ms.`);
+}
+
+/** Joins the fixture's group without a library. Returns a function that polls once, and returns the page. */
+async function joinGroup({ server, name }) {
+  const { consumer_id } = await server.request('/consumer', { topics: [name], group: name, auto_commit: false });
+  return () => server.request(`/events?consumer_id=${consumer_id}&wait_ms=200`);
 }
 
 async function assertRejectsHandlers(fixture, mode) {
@@ -540,6 +598,157 @@ const cases = {
   },
 
   'read-values': (fixture) => readUnusualValues(fixture, 'read'),
+
+  async 'gateway-error'(fixture) {
+    await fixture.createQueue(['wait']);
+    const worker = await readThroughGatewayErrors(fixture, 'work');
+    const failures = fixture.failAtGateway();
+    worker.finishHandler();
+
+    await failures;
+    await fixture.awaitCounts({ accepted: 2 });
+    assert.deepEqual(worker.calls, ['0 1', '1 1']);
+  },
+
+  async 'consume-gateway-error'(fixture) {
+    const consumer = await readThroughGatewayErrors(fixture, 'consume');
+    const failures = fixture.failAtGateway();
+    await fixture.publish(['ok']);
+
+    await failures;
+    await until(async () => (await fixture.committed()) === 2);
+    assert.deepEqual(consumer.calls, ['0 1', '1 1']);
+  },
+
+  'read-gateway-error': (fixture) => readThroughGatewayErrors(fixture, 'read'),
+
+  async 'expiring-token'({ t, client, name, startSecuredServer }) {
+    const fixture = await Fixture.create(t, await startSecuredServer(), client, name);
+    const issueToken = async () => writeFileSync(`${name}.token`, (await fixture.server.request('/token', { name, role: 'operator' })).token);
+    fixture.variables = { TOKEN_PATH: `${name}.token` };
+    await issueToken();
+    const worker = await fixture.startWorker(['wait', 'ok']);
+    await worker.awaitCalls(1);
+
+    await fixture.server.request(`/token/${name}`, undefined, 'DELETE');
+    worker.finishHandler();
+    await until(() => /token/i.test(worker.log));
+    await issueToken();
+
+    await fixture.awaitCounts({ accepted: 2 });
+    assert.deepEqual(worker.calls, ['0 1', '1 1']);
+  },
+
+  'stop-unresponsive': async (fixture) => stopWithoutResponses(fixture, await fixture.startWorker(['wait'])),
+
+  async 'consume-stop-unresponsive'(fixture) {
+    await fixture.publish(['wait']);
+    await stopWithoutResponses(fixture, fixture.start('consume'));
+  },
+
+  async 'lost-partition'(fixture) {
+    fixture.variables = { SESSION_TIMEOUT_MS: '3000' };
+    await fixture.publish(['wait', 'ok', 'ok']);
+    const consumer = fixture.start('consume');
+    await consumer.awaitCalls(1);
+    fixture.intercept = () => assert.fail('cut off');
+    const poll = await joinGroup(fixture);
+    await until(async () => (await poll()).events.length === 3);
+
+    const pollsBefore = fixture.proxy.requests.length;
+    fixture.intercept = () => {};
+    consumer.finishHandler();
+
+    await until(() => fixture.proxy.requests.slice(pollsBefore).some((request) => request.startsWith('GET /events')));
+    assert.deepEqual(consumer.calls, ['0 1']);
+  },
+
+  async 'revoked-partition'(fixture) {
+    const { server, name } = fixture;
+    const events = [0, 1].flatMap((partition) => Array(240).fill({ partition, value: 'slow' }));
+    fixture.variables = { SESSION_TIMEOUT_MS: '9000' };
+    await server.request(`/topic/${name}`, { partitions: 2 }, 'PATCH');
+    await server.request('/events', { topic: name, events });
+    const consumer = fixture.start('consume');
+    await consumer.awaitCalls(1);
+
+    const poll = await joinGroup(fixture);
+    await until(async () => (await poll()).assignment.length === 1);
+
+    assert.ok(consumer.calls.length < 240, 'The consumer kept the partition until the end of its page.');
+    const callsBefore = consumer.calls.length;
+    await consumer.awaitCalls(callsBefore + 2);
+    consumer.child.kill('SIGTERM');
+    await consumer.exitCode;
+    const { partitions } = await server.request(`/offset?group=${name}&topic=${name}`);
+    assert.equal(partitions.reduce((sum, { committed }) => sum + (committed ?? 0), 0), consumer.calls.length);
+  },
+
+  async 'periodic-commit'(fixture) {
+    await fixture.publish(Array(400).fill('slow'));
+    const consumer = fixture.start('consume');
+    await until(async () => (await fixture.committed()) > 0);
+
+    const committed = await fixture.committed();
+    assert.ok(committed < 400, 'The consumer committed only at the end of its page.');
+    await consumer.awaitCalls(committed);
+    assert.ok(consumer.calls.length < 400);
+  },
+
+  async 'publish-deadline'(fixture) {
+    fixture.variables = { TIMEOUT_MS: '3000' };
+    const firstRequest = fixture.stopResponding();
+    const publisher = fixture.startPublisher(1);
+    await firstRequest;
+    const sentAtMs = performance.now();
+
+    await publisher.exitCode;
+    assert.match(publisher.output, /^failed (no_response|delivery_timeout)$/m);
+    assert.ok(performance.now() - sentAtMs < 20_000, 'The publish waited for the timeout of its request.');
+
+    fixture.variables = { TIMEOUT_MS: '20000', OTTLA_URL: `${fixture.proxy.url},${fixture.server.url}` };
+    const withSecondUrl = fixture.startPublisher(1);
+    await withSecondUrl.exitCode;
+    assert.match(withSecondUrl.output, /^stored$/m);
+  },
+
+  async 'publish-cancel'(fixture) {
+    const firstRequest = fixture.stopResponding();
+    const publisher = fixture.startPublisher(1);
+    await firstRequest;
+    fixture.intercept = () => {};
+    const cancelledAtMs = performance.now();
+    publisher.child.kill('SIGTERM');
+
+    await publisher.exitCode;
+    assert.ok(performance.now() - cancelledAtMs < 20_000, 'The process waited for the timeout of its request.');
+    assert.deepEqual(await fixture.server.events(fixture.name), []);
+  },
+
+  async 'publish-gateway-error'(fixture) {
+    const failures = fixture.failAtGateway();
+    const publisher = fixture.startPublisher(100);
+
+    await Promise.all([failures, publisher.exitCode]);
+    assert.match(publisher.output, /^stored$/m);
+    assert.equal((await fixture.server.events(fixture.name)).length, 100);
+  },
+
+  async 'publish-body-limit'(fixture) {
+    const userAgents = new Set();
+    let tooLarge = 0;
+    fixture.intercept = (body, request) => {
+      userAgents.add(request.headers['user-agent']);
+      return body.length > 20_000 && ++tooLarge ? new Response('<h1>Too large</h1>', { status: 413 }) : undefined;
+    };
+    const publisher = fixture.startPublisher(500);
+
+    await publisher.exitCode;
+    assert.match(publisher.output, /^stored$/m);
+    assert.equal((await fixture.server.events(fixture.name)).length, 500);
+    assert.ok(tooLarge > 0 && tooLarge < 50, `${tooLarge} requests were too large.`);
+    assert.match([...userAgents].join(), /^ottla-(node|python|java|cli)\/\d[\w.-]*$/);
+  },
 };
 
 const rows = [...readFileSync('workers.md', 'utf8').matchAll(/^\| `([\w-]+)` \|.*\|(?: ([\w, ]+): .+)? \|$/gm)]
@@ -553,10 +762,17 @@ test('the documented cases are the tested cases', () => {
 test('the contract', async (suite) => {
   execFileSync('javac', ['-cp', 'lib/*', '-d', 'classes', 'ContractClient.java'], { stdio: 'pipe' });
   const server = await startOttla(suite);
+  let secured;
+  function startSecuredServer() {
+    const options = ['--token-file', `tokens-${randomUUID()}.json`];
+    const createToken = () => String(execFileSync('ottla', ['token', 'create', 'admin', '--role', 'admin', ...options], { stdio: 'pipe' }));
+    return (secured ??= startOttla(suite, options, createToken().trim()));
+  }
   const runs = rows.flatMap(({ id, exempt }) => Object.keys(clients).filter((name) => !exempt.includes(name)).map((name) => [id, name]));
   for (const [id, name] of runs) {
     await suite.test(`${id}: ${name}`, { timeout: 150_000 }, async (t) => {
-      await cases[id](await Fixture.create(t, server, clients[name], `${id}-${name}`));
+      const fixture = await Fixture.create(t, server, clients[name], `${id}-${name}`);
+      await cases[id](Object.assign(fixture, { startSecuredServer }));
     });
   }
 });

@@ -58,11 +58,11 @@ export async function startOttla(t, options = [], token, port) {
       server.kill = start(t, command, { OTTLA_LOG_LEVEL: 'error', OTTLA_LOG_AUDIT: 'off' }).kill;
       await until(async () => (await fetch(`${server.url}/health/ready`)).status < 500); // A TLS port returns 400.
     },
-    async request(path, body) {
+    async request(path, body, method = body ? 'POST' : 'GET') {
       const headers = { 'Content-Type': 'application/json', ...(token && { Authorization: `Bearer ${token}` }) };
-      const response = await fetch(server.url + path, { method: body ? 'POST' : 'GET', headers, body: JSON.stringify(body) });
+      const response = await fetch(server.url + path, { method, headers, body: JSON.stringify(body) });
       if (!response.ok) assert.fail(await response.text());
-      return response.json();
+      return response.status === 204 ? undefined : response.json();
     },
     async events(topic) {
       const { partition_details: partitions } = await server.request(`/topic/${topic}`);
@@ -87,12 +87,16 @@ export async function startNodes(t, count, options) {
   return Promise.all(peers.map((peer, i) => startOttla(t, [...options, ...joining(peer)], undefined, [...ports][i])));
 }
 
-/** Starts a proxy for the URL `target`, or for a random one of several. `rewrite` may delay each request, or change its body. */
+/**
+ * Starts a proxy for the URL `target`, or for a random one of several.
+ * `rewrite` may delay each request, change its body, or answer it with a `Response`.
+ */
 export async function startProxy(t, target, rewrite = (body) => body) {
   const dropRules = new Set();
   const requests = [];
   async function forward(request, response) {
-    const body = await rewrite(await buffer(request));
+    const body = await rewrite(await buffer(request), request);
+    if (body instanceof Response) return response.writeHead(body.status, Object.fromEntries(body.headers)).end(await body.text());
     const text = `${request.method} ${request.url} ${body}`;
     requests.push(text);
     const headers = { ...request.headers, 'content-length': Buffer.byteLength(body) };
