@@ -4,7 +4,6 @@ import io.ottla.cluster.append.Event;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonScanner;
-import io.ottla.http.json.Utf8;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
@@ -14,6 +13,13 @@ import java.util.List;
 /** Parses a JSON body that is either an array of events or a single event. */
 public final class JsonItems {
   private JsonItems() {}
+
+  /** Decides what becomes of an element that is not a valid event. */
+  @FunctionalInterface
+  public interface InvalidItems {
+    /** Returns whether the element is skipped. Otherwise, the body is rejected. */
+    boolean trySkip(int index, ServiceError error);
+  }
 
   /** Returns whether {@code body[0, lengthBytes)} starts with a JSON array. */
   public static boolean isArray(byte[] body, int lengthBytes) {
@@ -29,19 +35,17 @@ public final class JsonItems {
    * @throws InvalidJsonException if the body is invalid; includes {@code index} if one element
    *     caused the error
    */
-  public static List<NumberedEvent> read(byte[] body, int lengthBytes, LineParser parser)
+  public static List<NumberedEvent> read(
+      byte[] body, int lengthBytes, LineParser parser, InvalidItems invalid)
       throws InvalidJsonException {
     int from = LineParser.trimStart(body, 0, lengthBytes, true);
     int to = LineParser.trimEnd(body, from, lengthBytes);
     if (from == to) {
       throw InvalidJsonException.body("The body must be a JSON array, but is empty.");
     }
-    if (!Utf8.isValid(body, from, to)) {
-      throw InvalidJsonException.body("The body is not valid UTF-8.");
-    }
     List<NumberedEvent> events = new ArrayList<>();
     if (body[from] != '[') {
-      addEvent(events, 0, parser, body, from, to);
+      addEvent(events, 0, parser, invalid, body, from, to);
       return events;
     }
     JsonScanner scan = new JsonScanner(body, to, Json.MAX_DEPTH);
@@ -53,7 +57,7 @@ public final class JsonItems {
       if (next >= to || (body[next] != ',' && body[next] != ']')) {
         throw ValueLine.invalidJson("body", body, from, to);
       }
-      addEvent(events, index, parser, body, position, end);
+      addEvent(events, index, parser, invalid, body, position, end);
       hasNext = body[next] == ',';
       position = hasNext ? Json.skipWhitespace(body, next + 1, to) : next;
     }
@@ -64,7 +68,13 @@ public final class JsonItems {
   }
 
   private static void addEvent(
-      List<NumberedEvent> events, int index, LineParser parser, byte[] body, int from, int to)
+      List<NumberedEvent> events,
+      int index,
+      LineParser parser,
+      InvalidItems invalid,
+      byte[] body,
+      int from,
+      int to)
       throws InvalidJsonException {
     if (index == ProduceBody.MAX_EVENTS) {
       throw new InvalidJsonException(
@@ -80,7 +90,9 @@ public final class JsonItems {
         events.add(new NumberedEvent(index, event));
       }
     } catch (InvalidJsonException e) {
-      throw new InvalidJsonException(e.error().atIndex(index));
+      if (!invalid.trySkip(index, e.error())) {
+        throw new InvalidJsonException(e.error().atIndex(index));
+      }
     }
   }
 }

@@ -16,8 +16,17 @@ import java.util.TreeMap;
 public final class PartitionsJson {
   private PartitionsJson() {}
 
-  /** Writes the result of a request whose events were all committed. */
-  public static void write(JsonBuffer out, String cluster, String topic, Progress progress) {
+  /**
+   * Writes the result of a request whose events were all committed.
+   *
+   * @param moreFields are written after the partitions
+   */
+  public static void write(
+      JsonBuffer out,
+      String cluster,
+      String topic,
+      Progress progress,
+      Map<String, Object> moreFields) {
     writeSummary(out, cluster, topic, true, progress);
     String separator = "";
     for (Map.Entry<Integer, CommittedRange> partition : progress.partitions().entrySet()) {
@@ -25,7 +34,9 @@ public final class PartitionsJson {
       write(out, partition.getValue());
       separator = ",";
     }
-    out.raw("}}");
+    out.raw('}');
+    moreFields.forEach((name, value) -> out.raw(',').string(name).raw(':').value(value));
+    out.raw('}');
   }
 
   /**

@@ -4,6 +4,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A growable byte buffer for writing JSON. The caller is responsible for the structure, including
@@ -183,6 +186,37 @@ public final class JsonBuffer {
     }
     ensureRemaining(1);
     bytes[lengthBytes++] = '"';
+    return this;
+  }
+
+  /** Appends null, a number, a boolean, a list or a map as such, and anything else as a string. */
+  public JsonBuffer value(@Nullable Object value) {
+    switch (value) {
+      case null -> raw("null");
+      case Double number -> number(number);
+      case Number number -> number(number.longValue());
+      case Boolean flag -> raw(flag ? "true" : "false");
+      case List<?> elements -> {
+        raw('[');
+        for (int i = 0; i < elements.size(); i++) {
+          if (i > 0) {
+            raw(',');
+          }
+          value(elements.get(i));
+        }
+        raw(']');
+      }
+      case Map<?, ?> members -> {
+        String prefix = "{";
+        for (Map.Entry<?, ?> member : members.entrySet()) {
+          raw(prefix).string(String.valueOf(member.getKey())).raw(':');
+          value(member.getValue());
+          prefix = ",";
+        }
+        raw(members.isEmpty() ? "{}" : "}");
+      }
+      default -> string(value.toString());
+    }
     return this;
   }
 

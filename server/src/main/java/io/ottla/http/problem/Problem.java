@@ -135,7 +135,7 @@ public record Problem(
         (name, value) -> {
           if (!name.equals(FORWARD_TO)) {
             out.raw(',').string(name).raw(':');
-            writeValue(out, value);
+            out.value(value);
           }
         });
     mayBeAppended.ifPresent(outcome -> out.raw(",\"may_be_appended\":" + outcome));
@@ -150,35 +150,6 @@ public record Problem(
   private String title() {
     String title = code.replace('_', ' ');
     return title.isEmpty() ? title : Character.toUpperCase(title.charAt(0)) + title.substring(1);
-  }
-
-  private static void writeValue(JsonBuffer out, Object value) {
-    switch (value) {
-      case null -> out.raw("null");
-      case Double number -> out.number(number);
-      case Number number -> out.number(number.longValue());
-      case Boolean flag -> out.raw(flag ? "true" : "false");
-      case List<?> elements -> {
-        out.raw('[');
-        for (int i = 0; i < elements.size(); i++) {
-          if (i > 0) {
-            out.raw(',');
-          }
-          writeValue(out, elements.get(i));
-        }
-        out.raw(']');
-      }
-      case Map<?, ?> members -> {
-        String prefix = "{";
-        for (Map.Entry<?, ?> member : members.entrySet()) {
-          out.raw(prefix).string(String.valueOf(member.getKey())).raw(':');
-          writeValue(out, member.getValue());
-          prefix = ",";
-        }
-        out.raw(members.isEmpty() ? "{}" : "}");
-      }
-      default -> out.string(value.toString());
-    }
   }
 
   /**

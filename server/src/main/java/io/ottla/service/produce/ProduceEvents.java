@@ -600,10 +600,13 @@ public final class ProduceEvents {
    * @param latencyNanos the latency of each request or upload chunk, until its outcome was known
    */
   public record ProduceMetrics(
-      TopicTraffic traffic, Histogram latencyNanos, SchemaRejections rejections) {
+      TopicTraffic traffic,
+      Histogram latencyNanos,
+      SchemaRejections rejections,
+      SkippedEvents skipped) {
     /** Creates empty metrics. */
     public ProduceMetrics() {
-      this(new TopicTraffic(), Histogram.ofNanos(), new SchemaRejections());
+      this(new TopicTraffic(), Histogram.ofNanos(), new SchemaRejections(), new SkippedEvents());
     }
   }
 }

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 /**
  * Appends the events of one request body in chunks. Each chunk is committed before the next is
  * sent, which preserves the order within each partition. Not thread-safe, except that one other
- * thread may call {@link #validate}.
+ * thread may call {@link #validate} and {@link #recordSkipped}.
  */
 public interface ProduceStream {
   /**
@@ -72,8 +72,14 @@ public interface ProduceStream {
   /**
    * Checks and encodes the values of events that have passed {@link #validate}, according to the
    * topic's current setting. Blocks while their schemas are parsed, which each call may do again.
+   *
+   * @param maxSkipped the number of invalid events that are skipped before one is rejected
    */
-  ValidPrefix<NumberedEvent> applySchemas(List<NumberedEvent> events, EncodingBudget budget);
+  ValidPrefix<NumberedEvent> applySchemas(
+      List<NumberedEvent> events, EncodingBudget budget, int maxSkipped);
+
+  /** Counts an invalid event that the caller has skipped, for the metrics and the log. */
+  void recordSkipped(ServiceError error);
 
   /**
    * Makes {@link #append} wait at the limit on event ids instead of failing, once the stream

@@ -108,19 +108,26 @@ final class TopicProduceStream implements ProduceStream {
 
   @Override
   public ValidPrefix<NumberedEvent> applySchemas(
-      List<NumberedEvent> events, EncodingBudget budget) {
+      List<NumberedEvent> events, EncodingBudget budget, int maxSkipped) {
     ValueValidator validator = newValidator.get();
     if (events.stream().noneMatch(numbered -> validator.appliesTo(numbered.event()))) {
       return new ValidPrefix<>(events, Optional.empty());
     }
     ValidPrefix<Event> valid =
         ValueValidator.prepare(
-            events.stream().map(NumberedEvent::event).toList(), _ -> validator, budget);
+            events.stream().map(NumberedEvent::event).toList(), _ -> validator, budget, maxSkipped);
     List<NumberedEvent> encoded = new ArrayList<>(valid.events().size());
-    for (int i = 0; i < valid.events().size(); i++) {
-      encoded.add(new NumberedEvent(events.get(i).line(), valid.events().get(i)));
+    for (int i = 0; i < valid.length(); i++) {
+      if (!valid.skipped().containsKey(i)) {
+        encoded.add(new NumberedEvent(events.get(i).line(), valid.events().get(encoded.size())));
+      }
     }
-    return new ValidPrefix<>(encoded, valid.error());
+    return new ValidPrefix<>(encoded, valid.skipped(), valid.error());
+  }
+
+  @Override
+  public void recordSkipped(ServiceError error) {
+    metrics.skipped().add(topicRef, error);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.ottla.content.schema.QuickValidation;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -36,6 +37,8 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -145,28 +148,56 @@ final class ValueValidator {
    */
   static ValidPrefix<Event> prepare(
       List<Event> events, IntFunction<ValueValidator> validatorAt, EncodingBudget encoding) {
+    return prepare(events, validatorAt, encoding, 0);
+  }
+
+  /** Like the other method, but skips up to {@code maxSkipped} events that are invalid. */
+  static ValidPrefix<Event> prepare(
+      List<Event> events,
+      IntFunction<ValueValidator> validatorAt,
+      EncodingBudget encoding,
+      int maxSkipped) {
     Supplier<Boolean> barrier =
         Suppliers.memoize(() -> validatorAt.apply(0).ref.cluster().awaitCurrentView());
     List<Event> prepared = new ArrayList<>(events);
+    SortedMap<Integer, ServiceError> skipped = new TreeMap<>();
     Optional<Failure> failure = Optional.empty();
     for (Part part : Part.values()) {
+      IntFunction<ServiceResult<?>> check =
+          i -> {
+            if (skipped.containsKey(i)) {
+              return ServiceResult.ok(Done.DONE);
+            }
+            ServiceResult<Event> result =
+                validatorAt.apply(i).preparePart(part, prepared.get(i), barrier, encoding);
+            if (result instanceof ServiceResult.Rejected<Event>(ServiceError error)
+                && skipped.size() < maxSkipped
+                && isCausedByEvent(error)) {
+              skipped.put(i, error);
+              return ServiceResult.ok(Done.DONE);
+            }
+            return result.map(event -> prepared.set(i, event));
+          };
       Optional<Failure> earlier = failure;
       failure =
           SchemaOrder.firstFailure(
                   earlier.map(Failure::index).orElse(events.size()),
                   i -> validatorAt.apply(i).schemaIdOf(part, events.get(i)),
-                  i ->
-                      validatorAt
-                          .apply(i)
-                          .preparePart(part, prepared.get(i), barrier, encoding)
-                          .map(event -> prepared.set(i, event)))
+                  check)
               .or(() -> earlier);
     }
+    int length = failure.map(Failure::index).orElse(events.size());
+    skipped.tailMap(length).clear();
+    skipped.forEach((i, error) -> validatorAt.apply(i).recordViolation("http", error));
     failure.ifPresent(
         first -> validatorAt.apply(first.index()).recordViolation("http", first.error()));
-    return new ValidPrefix<>(
-        prepared.subList(0, failure.map(Failure::index).orElse(events.size())),
-        failure.map(Failure::error));
+    List<Event> valid = prepared.subList(0, length);
+    skipped.reversed().keySet().forEach(i -> valid.remove(i.intValue()));
+    return new ValidPrefix<>(valid, skipped, failure.map(Failure::error));
+  }
+
+  private static boolean isCausedByEvent(ServiceError error) {
+    return !error.code().retriable() && error.code() != ErrorCode.BATCH_TOO_LARGE;
   }
 
   private ServiceResult<Event> preparePart(

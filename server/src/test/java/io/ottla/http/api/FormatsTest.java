@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -69,6 +70,42 @@ class FormatsTest {
     }
     assertThat(uids(read + "&cursor=" + page.get("cursor").asString()))
         .containsExactlyInAnyOrderElementsOf(remaining);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"lines, 1100000", "lines, 9000000", "items, 1100000"})
+  void uploadSkipsOnlyItsInvalidEvents(String mode, int largeBytes) {
+    String topic = "skip-" + mode + largeBytes;
+    api.post("/topic", "{\"name\":\"" + topic + "\",\"partitions\":1}").ok(201);
+    String large = '"' + "x".repeat(largeBytes) + '"';
+    List<String> values = List.of("1", large, "2", "\"\u00ff\"", "3", large);
+    boolean isArray = mode.equals("items");
+    byte[] body = (isArray ? values.toString() : String.join("\n", values)).getBytes(ISO_8859_1);
+    String target = "/events?%s=value&topic=%s".formatted(mode, topic);
+    String type = isArray ? "application/json" : NDJSON;
+
+    JsonNode result = api.post(target + "&on_error=skip", body, "Content-Type", type).ok(201);
+
+    assertThat(result.get("count").asInt()).isEqualTo(3);
+    assertThat(result.get("skipped_count").asInt()).isEqualTo(3);
+    assertThat(result.at("/first_skipped/code").asString()).isEqualTo("record_too_large");
+    assertThat(result.get("first_skipped").get(isArray ? "index" : "line").asInt())
+        .isEqualTo(isArray ? 1 : 2);
+    assertThat(api.get("/events?partition=0&topic=" + topic).ok(200).findValues("value"))
+        .hasToString("[1, 2, 3]");
+    assertThat(api.get("/metrics").text())
+        .containsPattern("ottla_topic_skipped_events_total.*\"" + topic + "\"} 3");
+    api.post(target, body, "Content-Type", type).problem(413, "record_too_large");
+  }
+
+  @Test
+  void uploadFailsAfterAThousandSkippedLines() {
+    JsonNode problem =
+        postNdjson("topic=t&lines=value&on_error=skip", "x\n".repeat(1_001))
+            .problem(400, "invalid_request");
+
+    assertThat(problem.get("line").asInt()).isEqualTo(1_001);
+    assertThat(problem.get("skipped_count").asInt()).isEqualTo(1_000);
   }
 
   private static List<String> uids(String target) {

@@ -11,6 +11,7 @@ import java.net.URLDecoder;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -81,6 +82,34 @@ class KeySchemasTest {
     JsonNode raw = events(READ + "&raw=true");
     assertThat(raw).map(KeySchemasTest::storedKey).containsOnly(framed(id, payload));
     assertThat(raw.findValues("partition")).containsOnly(raw.get(0).get("partition"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"application/json", "application/x-ndjson"})
+  void uploadSkipsEventsWhoseKeyOrValueViolatesItsSchema(String type) {
+    register("key", "AVRO", AVRO);
+    List<String> events =
+        List.of(
+            "{'key':{'id':1},'value':'text'}",
+            "{'key':{'id':2},'value':2}",
+            "{'key':{'id':'text'},'value':'text'}",
+            "{'key':{'id':4},'value':4}",
+            "{'key':{'id':'text'},'value':5}");
+    String body = type.endsWith("ndjson") ? String.join("\n", events) : events.toString();
+
+    JsonNode result =
+        api.post(
+                expand("/events?topic=$&on_error=skip"),
+                expand(body).getBytes(UTF_8),
+                "Content-Type",
+                type)
+            .ok(201);
+
+    assertThat(result.get("skipped_count").asInt()).isEqualTo(3);
+    assertThat(events(READ))
+        .map(event -> event.at("/key/id") + "=" + event.get("value"))
+        .containsExactlyInAnyOrder("2=2", "4=4");
+    assertThat(api.get(expand("/topic/$/rejections")).ok(200).get("count").asInt()).isEqualTo(3);
   }
 
   @Test

@@ -141,7 +141,7 @@ public final class JsonFuzzTargets {
   /** Parses the items of a JSON array, or else a line of NDJSON. */
   private static boolean parseLine(byte[] input, LineParser parser) throws InvalidJsonException {
     if (JsonItems.isArray(input, input.length)) {
-      return !JsonItems.read(input, input.length, parser).isEmpty();
+      return !JsonItems.read(input, input.length, parser, (_, _) -> false).isEmpty();
     }
     int from = LineParser.trimStart(input, 0, input.length, true);
     int to = LineParser.trimEnd(input, from, input.length);

@@ -63,8 +63,11 @@ final class FakeProduceStream implements ProduceStream {
   }
 
   @Override
+  public void recordSkipped(ServiceError error) {}
+
+  @Override
   public ValidPrefix<NumberedEvent> applySchemas(
-      List<NumberedEvent> events, EncodingBudget budget) {
+      List<NumberedEvent> events, EncodingBudget budget, int maxSkipped) {
     for (int i = 0; encodedValue != null && i < events.size(); i++) {
       Event encoded = events.get(i).event().withEncodedValue(encodedValue);
       if (budget.reserve(encoded) instanceof ServiceResult.Rejected<Event> rejected) {

@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.ToLongFunction;
 
 /**
  * Converts the statistics of a deployment's clusters to metrics. Each instance serves one scrape.
@@ -160,10 +161,11 @@ final class DeploymentMetrics {
   }
 
   /**
-   * Adds event and byte counters per topic. Topics without traffic are reported as 0, so that their
-   * first events register as an increase. The counters of deleted topics are dropped.
+   * Adds a counter per topic. Topics without traffic are reported as 0, so that their first events
+   * register as an increase. The counters of deleted topics are dropped.
    */
-  void addTraffic(TopicTraffic traffic, Metric events, Metric bytes) {
+  void addTraffic(
+      TopicTraffic traffic, Metric metric, ToLongFunction<TopicTraffic.TrafficCounts> value) {
     Map<UUID, String[]> labelsByTopic = new HashMap<>();
     for (ClusterStats cluster : clusters) {
       for (TopicStats topic : cluster.topics()) {
@@ -176,22 +178,19 @@ final class DeploymentMetrics {
         (id, topicCounts) -> {
           String[] labels = labelsByTopic.get(id);
           if (labels != null) {
-            scrape.add(events, topicCounts.events(), labels);
-            scrape.add(bytes, topicCounts.bytes(), labels);
+            scrape.add(metric, value.applyAsLong(topicCounts), labels);
           }
         });
     if (labelsByTopic.size() <= TopicTraffic.MAX_TOPICS) {
       labelsByTopic.forEach(
           (id, labels) -> {
             if (!counts.containsKey(id)) {
-              scrape.add(events, 0, labels);
-              scrape.add(bytes, 0, labels);
+              scrape.add(metric, 0, labels);
             }
           });
     }
     if (traffic.others().events() > 0) {
-      scrape.add(events, traffic.others().events(), Scrape.OTHER, Scrape.OTHER);
-      scrape.add(bytes, traffic.others().bytes(), Scrape.OTHER, Scrape.OTHER);
+      scrape.add(metric, value.applyAsLong(traffic.others()), Scrape.OTHER, Scrape.OTHER);
     }
   }
 }

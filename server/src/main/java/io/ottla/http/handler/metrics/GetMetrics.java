@@ -13,12 +13,15 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.platform.metrics.TopicTraffic.TrafficCounts;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.monitoring.ClusterStats;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
+import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.service.webhook.incoming.RequestSummary;
@@ -162,12 +165,13 @@ public final class GetMetrics implements RequestHandler {
         new DeploymentMetrics(clusters, scrape, services.safeMode().isLocal());
     services.statsCollector().segmentCache().ifPresent(deployment::addSegmentCache);
     deployment.collect();
-    deployment.addTraffic(
-        services.produceEvents(Permissions.ALL).metrics().traffic(),
-        Metric.PUBLISHED_EVENTS,
-        Metric.PUBLISHED_BYTES);
-    deployment.addTraffic(
-        services.fetchEvents(Permissions.ALL).traffic(), Metric.READ_EVENTS, Metric.READ_BYTES);
+    ProduceMetrics produce = services.produceEvents(Permissions.ALL).metrics();
+    TopicTraffic reads = services.fetchEvents(Permissions.ALL).traffic();
+    deployment.addTraffic(produce.traffic(), Metric.PUBLISHED_EVENTS, TrafficCounts::events);
+    deployment.addTraffic(produce.traffic(), Metric.PUBLISHED_BYTES, TrafficCounts::bytes);
+    deployment.addTraffic(produce.skipped().counts(), Metric.SKIPPED_EVENTS, TrafficCounts::events);
+    deployment.addTraffic(reads, Metric.READ_EVENTS, TrafficCounts::events);
+    deployment.addTraffic(reads, Metric.READ_BYTES, TrafficCounts::bytes);
     MetricSnapshots.Builder builder = MetricSnapshots.builder();
     Stream.concat(scrape.snapshots().stream(), ProcessMetricsHolder.METRICS.snapshots().stream())
         .filter(metric -> names.isEmpty() || names.get().contains(exposedName(metric)))

@@ -278,6 +278,12 @@ public enum Metric {
       "[stable] Uncompressed size of the keys, values and headers of committed events.",
       "cluster",
       "topic"),
+  SKIPPED_EVENTS(
+      COUNTER,
+      "ottla_topic_skipped_events_total",
+      "[stable] Invalid events that uploads with on_error=skip have skipped.",
+      "cluster",
+      "topic"),
   READ_EVENTS(
       COUNTER,
       "ottla_topic_read_events_total",

@@ -7,18 +7,21 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Splits an upload's body into lines, parses them into events and passes the events to the
- * committer. Stops at the end of the body or at the first invalid line. Lines end with LF or CRLF;
- * the last terminator is optional. Blank lines are skipped but count toward line numbers. Runs
- * once, on a dedicated thread.
+ * committer. Stops at the end of the body or at the first invalid line that it may not skip. Lines
+ * end with LF or CRLF; the last terminator is optional. Blank lines are skipped but count toward
+ * line numbers. Runs once, on a dedicated thread.
  *
  * <p>Events are slices of the read buffer, so a buffer is reused only after all its events are
  * committed. Otherwise the reader continues in a new buffer.
@@ -49,6 +52,7 @@ final class LineReader implements Runnable {
 
   private final StreamingRequestBody body;
   private final LineParser parser;
+  private final SkippedLines skipped;
   private final UploadChunks chunks;
   private final MemoryReservation memory;
 
@@ -69,14 +73,22 @@ final class LineReader implements Runnable {
   /** The zero-based number of the first unparsed line. */
   private long lineIndex;
 
+  /** Whether the current line is too long and skipped, so that its bytes are dropped. */
+  private boolean isDroppingLine;
+
   private List<NumberedEvent> parsedEvents = new ArrayList<>();
   private int parsedBytes;
 
   /** Creates a reader for {@code body}. */
   LineReader(
-      StreamingRequestBody body, LineParser parser, UploadChunks chunks, MemoryReservation memory) {
+      StreamingRequestBody body,
+      LineParser parser,
+      SkippedLines skipped,
+      UploadChunks chunks,
+      MemoryReservation memory) {
     this.body = body;
     this.parser = parser;
+    this.skipped = skipped;
     this.chunks = chunks;
     this.memory = memory;
   }
@@ -125,19 +137,22 @@ final class LineReader implements Runnable {
     }
   }
 
-  private void parseLines() throws InvalidJsonException, ProblemException, InterruptedException {
-    while (true) {
-      int lineEnd = findLineEnd();
-      if (lineEnd < 0) {
-        if (limit - lineStart > MAX_LINE_BYTES) {
-          throw lineTooLong();
-        }
-        return;
+  private void parseLines() throws InvalidJsonException, InterruptedException {
+    for (int lineEnd = findLineEnd(); lineEnd >= 0; lineEnd = findLineEnd()) {
+      if (!isDroppingLine) {
+        parseLine(lineEnd);
       }
-      parseLine(lineEnd);
+      isDroppingLine = false;
       lineStart = lineEnd + 1;
       scanPosition = lineStart;
       lineIndex++;
+    }
+    if (!isDroppingLine && limit - lineStart > MAX_LINE_BYTES) {
+      skipOrThrow(lineTooLong());
+      isDroppingLine = true;
+    }
+    if (isDroppingLine) {
+      lineStart = limit;
     }
   }
 
@@ -154,17 +169,13 @@ final class LineReader implements Runnable {
   }
 
   /** Parses the current line, which ends at {@code lineEnd} (exclusive). */
-  private void parseLine(int lineEnd)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  private void parseLine(int lineEnd) throws InvalidJsonException, InterruptedException {
     int from = LineParser.trimStart(buffer, lineStart, lineEnd, lineIndex == 0);
     int to = LineParser.trimEnd(buffer, from, lineEnd);
     if (from == to) {
       return;
     }
-    if (to - from > MAX_LINE_BYTES) {
-      throw lineTooLong();
-    }
-    Event event = parser.parse(buffer, from, to);
+    Event event = parseOrSkip(from, to);
     if (event == null) {
       return;
     }
@@ -179,13 +190,29 @@ final class LineReader implements Runnable {
     parsedBytes += sizeBytes;
   }
 
-  private ProblemException lineTooLong() {
-    return new ProblemException(
-        Problem.of(
-                413,
-                "record_too_large",
-                "The line exceeds the limit of " + MAX_LINE_BYTES / (1024 * 1024) + " MiB.")
-            .with("line", lineIndex + 1));
+  private @Nullable Event parseOrSkip(int from, int to) throws InvalidJsonException {
+    try {
+      if (to - from > MAX_LINE_BYTES) {
+        throw lineTooLong();
+      }
+      return parser.parse(buffer, from, to);
+    } catch (InvalidJsonException e) {
+      skipOrThrow(e);
+      return null;
+    }
+  }
+
+  private void skipOrThrow(InvalidJsonException e) throws InvalidJsonException {
+    if (!skipped.trySkip(lineIndex, e.error())) {
+      throw e;
+    }
+  }
+
+  private static InvalidJsonException lineTooLong() {
+    return new InvalidJsonException(
+        ServiceError.of(
+            ErrorCode.RECORD_TOO_LARGE,
+            "The line exceeds the limit of " + MAX_LINE_BYTES / (1024 * 1024) + " MiB."));
   }
 
   private void flushEvents() throws InterruptedException {

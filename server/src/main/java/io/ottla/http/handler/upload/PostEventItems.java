@@ -60,21 +60,24 @@ public final class PostEventItems implements RequestHandler {
         RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
     var budget = new EncodingBudget(request.memory().request());
     LineParser parser = query.parser().validatedBy(stream::validate);
-    List<NumberedEvent> events = JsonItems.read(request.body(), request.bodyLengthBytes(), parser);
+    var skipped = new SkippedLines(stream, query);
+    List<NumberedEvent> events =
+        JsonItems.read(request.body(), request.bodyLengthBytes(), parser, skipped::trySkip);
     long idBytes = ProduceBody.idHeapBytes(NumberedEvent.countWithIds(events));
     if (idBytes > 0 && !request.memory().request().tryReserve(idBytes)) {
       ProduceBody.requireCapacity(request.memory().request(), idBytes);
       throw ProblemException.overloaded().notAppended();
     }
-    ValidPrefix<NumberedEvent> valid = stream.applySchemas(events, budget);
+    ValidPrefix<NumberedEvent> valid = stream.applySchemas(events, budget, skipped.remaining());
+    skipped.addAll(events, valid);
     if (valid.error().isPresent()) {
-      int index = Math.toIntExact(events.get(valid.events().size()).line());
+      int index = Math.toIntExact(events.get(valid.length()).line());
       throw new InvalidJsonException(valid.error().get().atIndex(index));
     }
     Optional<ServiceError> error = appendInChunks(valid.events(), stream).or(stream::finish);
     return error.isPresent()
-        ? UploadReply.failed(Problem.of(error.get()), stream.progress())
-        : UploadReply.committed(query.streamRequest().topic(), stream);
+        ? UploadReply.failed(Problem.of(error.get()), stream.progress(), skipped)
+        : UploadReply.committed(query.streamRequest().topic(), stream, skipped);
   }
 
   /** Appends any number of events, in chunks of the size that the stream accepts. */

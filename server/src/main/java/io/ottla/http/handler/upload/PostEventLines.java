@@ -1,5 +1,6 @@
 package io.ottla.http.handler.upload;
 
+import io.ottla.http.codec.LineParser;
 import io.ottla.http.handler.upload.UploadChunks.Chunk;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
@@ -53,16 +54,17 @@ public final class PostEventLines implements StreamingRequestHandler {
     stream.waitAtIdLimitWhile(() -> !body.isServerStopping());
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
       UploadChunks chunks = new UploadChunks(memory);
-      body.readAsync(
-          new LineReader(body, query.parser().validatedBy(stream::validate), chunks, memory));
-      return new Upload(query.streamRequest().topic(), stream, chunks, body).commit();
+      var skipped = new SkippedLines(stream, query);
+      LineParser parser = query.parser().validatedBy(stream::validate);
+      body.readAsync(new LineReader(body, parser, skipped, chunks, memory));
+      return new Upload(query.streamRequest().topic(), stream, skipped, chunks, body).commit();
     }
   }
 
   /**
-   * Commits one upload chunk by chunk, until the body ends or an error occurs. If a line is
-   * invalid, the events before it are still committed, and those after it are never appended. Used
-   * once, by the request's thread.
+   * Commits one upload chunk by chunk, until the body ends or an error occurs. If a line is invalid
+   * and not skipped, the events before it are still committed, and those after it are never
+   * appended. Used once, by the request's thread.
    */
   private static final class Upload {
     /** How often an upload checks for an idle client or server shutdown. */
@@ -73,12 +75,19 @@ public final class PostEventLines implements StreamingRequestHandler {
 
     private final String topic;
     private final ProduceStream stream;
+    private final SkippedLines skipped;
     private final UploadChunks chunks;
     private final StreamingRequestBody body;
 
-    Upload(String topic, ProduceStream stream, UploadChunks chunks, StreamingRequestBody body) {
+    Upload(
+        String topic,
+        ProduceStream stream,
+        SkippedLines skipped,
+        UploadChunks chunks,
+        StreamingRequestBody body) {
       this.topic = topic;
       this.stream = stream;
+      this.skipped = skipped;
       this.chunks = chunks;
       this.body = body;
     }
@@ -88,8 +97,8 @@ public final class PostEventLines implements StreamingRequestHandler {
       try {
         Optional<Problem> problem = commitAll();
         return problem.isPresent()
-            ? UploadReply.failed(problem.get(), stream.progress())
-            : UploadReply.committed(topic, stream);
+            ? UploadReply.failed(problem.get(), stream.progress(), skipped)
+            : UploadReply.committed(topic, stream, skipped);
       } finally {
         body.abandon();
         chunks.stop();
@@ -112,15 +121,16 @@ public final class PostEventLines implements StreamingRequestHandler {
         try (var memory = new MemoryReservation(body.memory())) {
           var budget = new EncodingBudget(memory, MAX_ENCODED_BYTES);
           List<NumberedEvent> part = events.subList(next, Math.min(next + maxCount, events.size()));
-          ValidPrefix<NumberedEvent> valid = stream.applySchemas(part, budget);
+          ValidPrefix<NumberedEvent> valid = stream.applySchemas(part, budget, skipped.remaining());
+          skipped.addAll(part, valid);
           Optional<ServiceError> error =
-              budget.isUnused() && valid.error().isEmpty()
+              budget.isUnused() && !valid.events().isEmpty()
                   ? stream.append(valid.events())
                   : PostEventItems.appendInChunks(valid.events(), stream);
           if (error.isPresent()) {
             return error.map(Problem::of);
           }
-          next += valid.events().size();
+          next += valid.length();
           if (budget.isExhausted() && part.size() > 1 && !isViolation(valid)) {
             maxCount = part.size() / 2;
           } else if (valid.error().isPresent()) {

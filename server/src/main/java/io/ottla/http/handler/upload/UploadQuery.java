@@ -21,12 +21,15 @@ import org.jspecify.annotations.Nullable;
  * The query parameters of an NDJSON or JSON array upload. Immutable.
  *
  * @param parser parses each line or array element
+ * @param skipsInvalid whether an invalid line or element is skipped, instead of failing the upload
  */
-record UploadQuery(StreamRequest streamRequest, LineParser parser) {
+record UploadQuery(
+    StreamRequest streamRequest, LineParser parser, boolean isArray, boolean skipsInvalid) {
   /** The parameter that selects how array elements are interpreted. */
   static final String ITEMS = "items";
 
   private static final String LINES = "lines";
+  private static final String ON_ERROR = "on_error";
   private static final String KEY = "key";
   private static final String KEY_MISSING = "key_missing";
   private static final String PARTITION = "partition";
@@ -35,7 +38,7 @@ record UploadQuery(StreamRequest streamRequest, LineParser parser) {
   private static final KnownFields ARRAY_FIELDS = fieldsFor(ITEMS);
 
   private static KnownFields fieldsFor(String modeField) {
-    return ProduceQuery.commonFieldsAnd(Set.of(modeField, KEY, KEY_MISSING, PARTITION));
+    return ProduceQuery.commonFieldsAnd(Set.of(modeField, ON_ERROR, KEY, KEY_MISSING, PARTITION));
   }
 
   /** Parses the parameters of an NDJSON upload. */
@@ -64,7 +67,17 @@ record UploadQuery(StreamRequest streamRequest, LineParser parser) {
     return new UploadQuery(
         new StreamRequest(
             query.cluster(), fields.requiredText("topic"), query.timeout(), query.producer()),
-        isImport && !fields.has("trace") ? parser : query.trace().applyTo(parser));
+        isImport && !fields.has("trace") ? parser : query.trace().applyTo(parser),
+        modeField.equals(ITEMS),
+        skipsInvalid(fields));
+  }
+
+  private static boolean skipsInvalid(Fields fields) throws InvalidJsonException {
+    return switch (fields.text(ON_ERROR).orElse("stop")) {
+      case "stop" -> false;
+      case "skip" -> true;
+      default -> throw fields.invalid(ON_ERROR, "must be stop or skip");
+    };
   }
 
   private static LineParser createParser(Fields fields, String modeField)

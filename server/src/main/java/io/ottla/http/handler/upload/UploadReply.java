@@ -15,9 +15,9 @@ final class UploadReply {
   private UploadReply() {}
 
   /** Returns the response for an upload whose events were all committed. */
-  static Reply committed(String topic, ProduceStream stream) {
+  static Reply committed(String topic, ProduceStream stream, SkippedLines skipped) {
     JsonBuffer out = new JsonBuffer(256);
-    PartitionsJson.write(out, stream.cluster(), topic, stream.progress());
+    PartitionsJson.write(out, stream.cluster(), topic, stream.progress(), skipped.toFields());
     return Reply.json(201, out);
   }
 
@@ -27,12 +27,15 @@ final class UploadReply {
    *
    * @param problem the error of the remaining events
    */
-  static Reply failed(Problem problem, Progress progress) {
+  static Reply failed(Problem problem, Progress progress, SkippedLines skipped) {
     Map<String, Object> partitions = new LinkedHashMap<>();
     progress
         .partitions()
         .forEach((partition, range) -> partitions.put(partition.toString(), toFields(range)));
     Problem whole = progress.count() > 0 ? problem.withMayBeAppended(true) : problem;
+    for (Map.Entry<String, Object> field : skipped.toFields().entrySet()) {
+      whole = whole.with(field.getKey(), field.getValue());
+    }
     return Reply.problem(
         whole
             .with("count", progress.count())

@@ -1446,6 +1446,12 @@ paths:
           in: query
           description: 'For a binary body: a binary key, Base64-encoded'
           schema: {type: string, contentEncoding: base64}
+        - name: on_error
+          in: query
+          description: |
+            For NDJSON or a JSON array: what to do with a line or element that is not a valid event for the topic. `stop` fails the request.
+            `skip` stores the others, and fails only after it has skipped 1,000. Default: `stop`.
+          schema: {type: string, enum: [stop, skip]}
         - name: key_missing
           in: query
           description: |
@@ -5967,6 +5973,8 @@ components:
         id_window_ms: {$ref: '#/components/schemas/IdWindow'}
         events: {$ref: '#/components/schemas/EventResults'}
         count: {description: 'With `partitions`: the number of committed events', type: integer, format: int64}
+        skipped_count: {description: 'With `on_error=skip`: the number of invalid events', type: integer}
+        first_skipped: {$ref: '#/components/schemas/SkippedEvent'}
         repeated_count: {description: 'With `partitions` and ids: the number of duplicates', type: integer, format: int64}
         partitions: {$ref: '#/components/schemas/PartitionResults'}
 
@@ -6774,7 +6782,19 @@ components:
         id_window_ms: {$ref: '#/components/schemas/IdWindow'}
         events: {$ref: '#/components/schemas/EventResults'}
         count: {description: 'With `partitions`: the number of committed events', type: integer, format: int64}
+        skipped_count: {description: 'With `on_error=skip`: the number of invalid events', type: integer}
+        first_skipped: {$ref: '#/components/schemas/SkippedEvent'}
         partitions: {$ref: '#/components/schemas/PartitionResults'}
+
+    SkippedEvent:
+      description: The first invalid event that an upload has skipped
+      type: object
+      required: [code, detail]
+      properties:
+        line: {description: 'For NDJSON: its line, starting at 1', type: integer, format: int64}
+        index: {description: 'For an array: its index, starting at 0', type: integer}
+        code: {description: The code of the error with which it would have been rejected, type: string}
+        detail: {description: The reason, type: string}
 
     EventResults:
       description: One result per event of a publish, in request order
