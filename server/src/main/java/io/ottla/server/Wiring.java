@@ -308,9 +308,10 @@ final class Wiring {
 
   private static EndpointPolicy endpointPolicy(Configuration configuration) {
     return new EndpointPolicy(
-        HostNames.isLoopback(configuration.get(Settings.HOST)),
-        configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
-        configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()));
+            HostNames.isLoopback(configuration.get(Settings.HOST)),
+            configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()),
+            configuration.find(Settings.RESTRICTED_WEBHOOK_HOSTS).orElse(List.of()))
+        .withProxy(configuration.find(Settings.WEBHOOK_PROXY));
   }
 
   /** Loads the native codecs in the background. Only requests that need a codec wait for it. */

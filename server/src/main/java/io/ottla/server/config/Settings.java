@@ -5,6 +5,7 @@ import static io.ottla.platform.stability.Stability.STABLE;
 
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.ExtraListener;
+import io.ottla.platform.http.ForwardProxy;
 import io.ottla.platform.stability.Stability;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
@@ -224,6 +225,13 @@ public final class Settings {
           ValueType.listOf(ValueType.text()),
           "The hosts, as HOST or HOST:PORT, that even restricted webhooks may call without TLS or"
               + " at a private address.");
+
+  public static final Setting<ForwardProxy> WEBHOOK_PROXY =
+      defineOptional(
+          "webhook_proxy",
+          STABLE,
+          ValueType.forwardProxy(),
+          "The HTTP proxy through which webhooks reach public addresses.");
 
   public static final Setting<String> PEER =
       defineOptional(
@@ -490,7 +498,7 @@ public final class Settings {
           STABLE,
           ValueType.listOf(ValueType.address()),
           "The addresses of proxies. They connect on behalf of many clients and are exempt from"
-              + " per-address limits.");
+              + " per-address limits. Their X-Forwarded-For header names the client in logs.");
 
   public static final Setting<Long> LIMIT_REQUEST_BODY =
       define(

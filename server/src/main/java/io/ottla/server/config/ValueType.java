@@ -3,6 +3,7 @@ package io.ottla.server.config;
 import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.ExtraListener;
 import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.platform.http.ForwardProxy;
 import io.ottla.platform.quantity.Units;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
@@ -108,6 +109,12 @@ public final class ValueType<T> {
         "a URL such as https://login.example.org",
         List.of(),
         text -> require(URI.create(text).getHost() != null, text));
+  }
+
+  /** Returns the type of HTTP proxies. A formatted value hides its credentials. */
+  public static ValueType<ForwardProxy> forwardProxy() {
+    return scalar(
+        "URL", "a URL such as http://[USER:PASSWORD@]HOST:PORT", List.of(), ForwardProxy::parse);
   }
 
   /** Returns the type of web origins (RFC 6454). */

@@ -1,11 +1,13 @@
 package io.ottla.service.webhook;
 
+import io.ottla.platform.http.ForwardProxy;
 import io.ottla.platform.http.OutboundConnection;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.Socket;
+import java.net.UnknownHostException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,9 +18,11 @@ import javax.net.ssl.SSLSocketFactory;
 /**
  * A connection to a webhook's endpoint. Used by one request at a time; any thread may close it.
  *
- * @param tcpSocket the socket below TLS
+ * @param address the endpoint's address
+ * @param tcpSocket the socket below TLS, whose peer may be a proxy
  */
-record EndpointConnection(Route route, Socket tcpSocket, OutboundConnection http) {
+record EndpointConnection(
+    Route route, InetAddress address, Socket tcpSocket, OutboundConnection http) {
   private static final int CONNECT_TIMEOUT_MS = 5000;
 
   /** What two requests must have in common to share a connection. Immutable. */
@@ -30,34 +34,51 @@ record EndpointConnection(Route route, Socket tcpSocket, OutboundConnection http
    * @param isAborted closes the connection if it completes with true
    */
   static EndpointConnection open(
-      Route route, List<InetAddress> addresses, CompletableFuture<Boolean> isAborted)
+      Route route,
+      List<InetAddress> addresses,
+      EndpointPolicy policy,
+      CompletableFuture<Boolean> isAborted)
       throws IOException {
-    Socket socket = connect(addresses, route.endpoint().port(), isAborted);
+    InetAddress address = addresses.getFirst();
+    Socket socket = new Socket(Proxy.NO_PROXY);
+    closeIf(isAborted, socket);
+    try {
+      connect(socket, new InetSocketAddress(address, route.endpoint().port()), policy);
+    } catch (IOException e) {
+      close(socket);
+      if (addresses.size() == 1 || isAborted.isDone()) {
+        throw e;
+      }
+      return open(route, addresses.subList(1, addresses.size()), policy, isAborted);
+    }
     try {
       var http =
           new OutboundConnection(route.endpoint().isTls() ? wrapWithTls(socket, route) : socket);
-      return new EndpointConnection(route, socket, http);
+      return new EndpointConnection(route, address, socket, http);
     } catch (IOException | RuntimeException e) {
       close(socket);
       throw e;
     }
   }
 
-  private static Socket connect(
-      List<InetAddress> addresses, int port, CompletableFuture<Boolean> isAborted)
+  private static void connect(Socket socket, InetSocketAddress target, EndpointPolicy policy)
       throws IOException {
-    Socket socket = new Socket(Proxy.NO_PROXY);
-    closeIf(isAborted, socket);
+    socket.setTcpNoDelay(true);
+    ForwardProxy proxy = policy.proxyFor(target.getAddress()).orElse(null);
+    if (proxy == null) {
+      socket.connect(target, CONNECT_TIMEOUT_MS);
+      return;
+    }
     try {
-      socket.connect(new InetSocketAddress(addresses.getFirst(), port), CONNECT_TIMEOUT_MS);
-      socket.setTcpNoDelay(true);
-      return socket;
+      InetAddress proxyAddress = policy.resolver().resolve(proxy.host())[0];
+      socket.connect(new InetSocketAddress(proxyAddress, proxy.port()), CONNECT_TIMEOUT_MS);
+      socket.setSoTimeout(CONNECT_TIMEOUT_MS);
+      proxy.openTunnel(socket, target);
+      socket.setSoTimeout(0);
     } catch (IOException e) {
-      close(socket);
-      if (addresses.size() == 1 || isAborted.isDone()) {
-        throw e;
-      }
-      return connect(addresses.subList(1, addresses.size()), port, isAborted);
+      // The owner of a webhook sees this message, so it does not name the proxy.
+      String reason = e instanceof UnknownHostException ? "its host is unknown" : e.getMessage();
+      throw new IOException("the webhook_proxy opened no tunnel: " + reason, e);
     }
   }
 

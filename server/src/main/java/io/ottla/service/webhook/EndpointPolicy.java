@@ -1,10 +1,12 @@
 package io.ottla.service.webhook;
 
+import io.ottla.platform.http.ForwardProxy;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Restricts the addresses that webhooks may connect to, to prevent server-side request forgery
@@ -15,12 +17,14 @@ import java.util.List;
  * @param allowedHosts hosts that may resolve to any address and do not require TLS
  * @param restrictedHosts the same for restricted webhooks, which have no other exemption. In both
  *     lists, an entry is {@code HOST} or {@code HOST:PORT}
+ * @param proxy the proxy for public addresses. The others are reached directly
  */
 public record EndpointPolicy(
     boolean allowsLoopback,
     List<String> allowedHosts,
     List<String> restrictedHosts,
-    Resolver resolver) {
+    Resolver resolver,
+    Optional<ForwardProxy> proxy) {
   /**
    * The networks in the IANA special-purpose address registries, plus Azure's platform address.
    * IPv6 addresses outside 2000::/3 are not public.
@@ -45,6 +49,25 @@ public record EndpointPolicy(
         allowedHosts,
         restrictedHosts,
         new PlatformThreadResolver(InetAddress::getAllByName));
+  }
+
+  /** Creates a policy without a proxy. */
+  public EndpointPolicy(
+      boolean allowsLoopback,
+      List<String> allowedHosts,
+      List<String> restrictedHosts,
+      Resolver resolver) {
+    this(allowsLoopback, allowedHosts, restrictedHosts, resolver, Optional.empty());
+  }
+
+  /** Returns a copy with another proxy. */
+  public EndpointPolicy withProxy(Optional<ForwardProxy> newProxy) {
+    return new EndpointPolicy(allowsLoopback, allowedHosts, restrictedHosts, resolver, newProxy);
+  }
+
+  /** Returns the proxy through which an allowed address is reached, if any. */
+  Optional<ForwardProxy> proxyFor(InetAddress address) {
+    return proxy.filter(_ -> isPublic(address));
   }
 
   /**

@@ -40,7 +40,7 @@ final class IdleConnections {
    * Removes and returns a connection for a request, if there is one.
    *
    * @param addresses those that {@link EndpointPolicy} allows for this request. The connection's
-   *     peer is one of them
+   *     address is one of them
    */
   Optional<EndpointConnection> take(Route route, List<InetAddress> addresses) {
     closeExpired();
@@ -56,8 +56,7 @@ final class IdleConnections {
       Route route, List<InetAddress> addresses) {
     for (Iterator<Entry> iterator = entries.iterator(); iterator.hasNext(); ) {
       EndpointConnection connection = iterator.next().connection();
-      if (connection.route().equals(route)
-          && addresses.contains(connection.tcpSocket().getInetAddress())) {
+      if (connection.route().equals(route) && addresses.contains(connection.address())) {
         iterator.remove();
         return Optional.of(connection);
       }

@@ -161,7 +161,7 @@ public final class WebhookClient {
       if (exchange.isPresent()) {
         return exchange.get();
       }
-      EndpointConnection connection = EndpointConnection.open(route, addresses, isAborted);
+      EndpointConnection connection = EndpointConnection.open(route, addresses, policy, isAborted);
       CompletableFuture<Boolean> isSent = send(connection);
       return finish(connection, isSent, connection.http().receiveHead(MAX_HEAD_BYTES));
     }

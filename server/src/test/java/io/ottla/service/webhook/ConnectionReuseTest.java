@@ -241,7 +241,7 @@ class ConnectionReuseTest {
     List<EndpointConnection> connections = new ArrayList<>();
     EndpointConnection open = connect();
     for (int i = 0; i <= IdleConnections.MAX_CONNECTIONS; i++) {
-      connections.add(new EndpointConnection(open.route(), new Socket(), open.http()));
+      connections.add(new EndpointConnection(open.route(), LOOPBACK, new Socket(), open.http()));
       idle.add(connections.getLast());
     }
 
@@ -260,7 +260,7 @@ class ConnectionReuseTest {
 
   private EndpointConnection connect() throws IOException {
     var route = new Route(EndpointAddress.parse(webhook.url()), Optional.empty(), false);
-    return EndpointConnection.open(route, List.of(LOOPBACK), new CompletableFuture<>());
+    return EndpointConnection.open(route, List.of(LOOPBACK), policy, new CompletableFuture<>());
   }
 
   private static Webhook webhook(String url, Optional<String> authority, boolean isRestricted) {

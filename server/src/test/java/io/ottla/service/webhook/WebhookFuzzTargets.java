@@ -67,7 +67,7 @@ public final class WebhookFuzzTargets {
         new EndpointConnection.Route(EndpointAddress.parse(WEBHOOK.url()), Optional.empty(), false);
     try (var socket = new InMemorySocket(response)) {
       client.idleConnections.add(
-          new EndpointConnection(route, socket, new OutboundConnection(socket)));
+          new EndpointConnection(route, ADDRESS, socket, new OutboundConnection(socket)));
       WebhookClient.DeliveryAttempt attempt = client.post(WEBHOOK, MESSAGE).attempt();
       require(
           attempt.status() == 0 || (attempt.status() >= 200 && attempt.status() <= 599),
