@@ -28,7 +28,8 @@ public final class AccessLog {
    *
    * @param request null if the request line or headers could not be parsed
    */
-  static void write(@Nullable RequestHead request, MonitoredClient client) {
+  static void write(
+      @Nullable RequestHead request, MonitoredClient client, ClientAddresses addresses) {
     if (LOG.isInfoEnabled()) {
       String method = request == null ? UNKNOWN : sanitize(request.method());
       String path = request == null ? UNKNOWN : sanitize(request.target().path());
@@ -43,14 +44,9 @@ public final class AccessLog {
           .addKeyValue("status", client.status())
           .addKeyValue("bytes", client.sentBytes())
           .addKeyValue("duration_ms", micros / MICROS_PER_MILLI)
-          .addKeyValue("remote", remoteAddress(client))
+          .addKeyValue("remote", addresses.of(request, client))
           .addKeyValue("request_id", requestId)
           .log("request");
     }
-  }
-
-  /** Returns the client's IP address. */
-  static String remoteAddress(MonitoredClient client) {
-    return client.connection().address().getAddress().getHostAddress();
   }
 }

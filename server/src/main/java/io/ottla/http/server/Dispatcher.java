@@ -83,6 +83,7 @@ final class Dispatcher {
   private final AtomicInteger inFlight = new AtomicInteger();
   private final ServerCounts counts = new ServerCounts();
   private final AuditLog auditLog;
+  private final ClientAddresses clientAddresses;
 
   private volatile String startupStatus = "loading local data";
   private final RouteTable startupRoutes = Routes.whileStarting(() -> startupStatus);
@@ -110,8 +111,10 @@ final class Dispatcher {
       MemoryPool requestPool,
       int maxBodyBytes,
       OpenStreams streams,
-      AuditLog auditLog) {
+      AuditLog auditLog,
+      ClientAddresses clientAddresses) {
     this.auditLog = auditLog;
+    this.clientAddresses = clientAddresses;
     this.hostCheck = hostCheck;
     this.authFilter = authFilter;
     this.slowClients = slowClients;
@@ -123,6 +126,10 @@ final class Dispatcher {
     this.bodyContext =
         new StreamingRequestBody.BodyContext(
             slowClients.limits().idleTimeout(), slowClients.nanoTime(), () -> stopping);
+  }
+
+  ClientAddresses clientAddresses() {
+    return clientAddresses;
   }
 
   /**
@@ -394,7 +401,7 @@ final class Dispatcher {
     private AuditedRequest.Origin originOf(RequestHead request) {
       return new AuditedRequest.Origin(
           Optional.ofNullable(principal),
-          AccessLog.remoteAddress(client),
+          clientAddresses.of(request, client),
           "http",
           request.method(),
           request.target().path());
@@ -517,7 +524,7 @@ final class Dispatcher {
               exchange.principal == null ? Principal.ANONYMOUS : exchange.principal,
               client::onDisconnect,
               () -> streams.acquire(client, exchange.memory.claimant()),
-              () -> Optional.of(AccessLog.remoteAddress(client)),
+              () -> Optional.of(clientAddresses.of(request, client)),
               client.quotaTracker());
 
       handlerStarted = true;

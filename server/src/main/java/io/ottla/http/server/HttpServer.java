@@ -306,7 +306,8 @@ public final class HttpServer {
             requestPool,
             limits.maxBodyBytes(),
             new OpenStreams(limits.maxStreams(), limits.streamsPerAddress()),
-            config.security().auditLog());
+            config.security().auditLog(),
+            new ClientAddresses(limits.connectionsPerAddress().proxies()));
     config
         .security()
         .tls()

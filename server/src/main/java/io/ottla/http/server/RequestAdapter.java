@@ -129,7 +129,7 @@ final class RequestAdapter extends Handler.Abstract {
     } catch (RuntimeException | Error e) {
       LOG.error("request failed outside its handler", e);
     }
-    AccessLog.write(head, client);
+    AccessLog.write(head, client, dispatcher.clientAddresses());
     if (request.getConnectionMetaData().getConnection() instanceof Http1Connection http1
         && http1.hasLargeBuffers()) {
       // Jetty would wait for the client to close its side, and keep the buffers until then.

@@ -13,7 +13,10 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
+import io.ottla.platform.result.PageRequest;
+import io.ottla.security.audit.AuditEntry;
 import io.ottla.security.audit.AuditLog;
+import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.ReloadListener;
@@ -54,6 +57,8 @@ class AddressLimitsTest {
   private static final String REQUEST_SUFFIX = " HTTP/1.1\r\nHost: localhost\r\n\r\n";
   private static final AddressLimit LIMIT_OF_TWO = AddressLimit.of(2, List.of());
 
+  private final AuditLog auditLog = new AuditLog();
+
   @TempDir private Path directory;
 
   /** Writes one line, and then blocks until it is ended. */
@@ -83,12 +88,11 @@ class AddressLimitsTest {
         "this machine cannot bind 127.0.0.2 to 127.0.0.4");
   }
 
-  private static HttpServer start(
-      int streams, AddressLimit connections, AddressLimit addressStreams) {
+  private HttpServer start(int streams, AddressLimit connections, AddressLimit addressStreams) {
     return start(streams, connections, addressStreams, Optional.empty(), System::nanoTime);
   }
 
-  private static HttpServer start(
+  private HttpServer start(
       int streams,
       AddressLimit connections,
       AddressLimit addressStreams,
@@ -111,7 +115,7 @@ class AddressLimitsTest {
                 Optional.empty(),
                 tls,
                 new AllowedOrigins("127.0.0.1", tls.isPresent(), Set.of(), Set.of()),
-                new AuditLog())),
+                auditLog)),
         new RouteTable(
             List.of(
                 Route.of("GET", "/one", _ -> Reply.json(200, new JsonBuffer(8).raw("1"))),
@@ -142,6 +146,27 @@ class AddressLimitsTest {
       throws IOException {
     try (RawHttp http = sendGet(server, sourceAddress, path)) {
       return http.readUntilIdle().only();
+    }
+  }
+
+  @Test
+  void auditLogNamesTheClientOnlyBehindAListedProxy() throws IOException {
+    var limit = AddressLimit.of(2, List.of(InetAddress.ofLiteral(OTHER_CLIENT)));
+    HttpServer server = start(10, limit, limit);
+    try {
+      for (String peer : List.of(OTHER_CLIENT, THIRD_CLIENT)) {
+        try (RawHttp http = new RawHttp(connect(server, peer))) {
+          http.send("GET /one HTTP/1.1\r\nHost: localhost\r\nOrigin: https://other.example\r\n");
+          http.send("X-Forwarded-For: 6.6.6.6\r\nX-Forwarded-For: 192.0.2.7\r\n\r\n");
+          assertThat(http.readUntilIdle().only().status()).isEqualTo(403);
+        }
+      }
+
+      assertThat(auditLog.newest(Set.of(AuditOutcome.DENIED), PageRequest.first(10)).items())
+          .extracting(AuditEntry::remote)
+          .containsExactly(THIRD_CLIENT, "192.0.2.7");
+    } finally {
+      server.stop();
     }
   }
 
