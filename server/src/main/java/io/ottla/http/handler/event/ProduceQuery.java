@@ -65,6 +65,7 @@ public record ProduceQuery(
           .withFieldHint("value_text", "must be sent in a JSON body")
           .withFieldHint("items", "requires Content-Type: application/json")
           .withFieldHint("key_missing", "requires \"key\" and either lines=value or items=value")
+          .withFieldHint("on_error", "requires NDJSON or a JSON array")
           .withFieldHint("events", "must be sent in a JSON body")
           .withFieldHint(
               "headers",
