@@ -1,11 +1,6 @@
 package io.ottla.cli.node;
 
-import static io.ottla.cli.node.NodeRecoverQuorum.format;
-
-import java.util.ArrayList;
-import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** {@code ./ottla node recover-cells}. */
 @Command(
@@ -15,17 +10,7 @@ import picocli.CommandLine.Option;
           + " lacks are LOST. Prints the plan unless --execute is given.",
       "Stability: experimental."
     })
-final class NodeRecoverCells extends NodeAdminCommand {
-  @Option(
-      names = "--lost",
-      paramLabel = "ID",
-      split = ",",
-      description = "Ids of all unreachable nodes. Make sure that they are stopped.")
-  private List<Integer> lost = new ArrayList<>();
-
-  @Option(names = "--execute", description = "Carry out the plan.")
-  private boolean execute;
-
+final class NodeRecoverCells extends NodeRecoveryCommand {
   @Override
   protected void run(NodeAdmin admin) {
     CellRecoveryReport report = admin.recoverCells(lost, execute);
@@ -45,11 +30,7 @@ final class NodeRecoverCells extends NodeAdminCommand {
     } else if (report.executed()) {
       console().printMessage("the recovery has started. ./ottla status shows when it has finished");
     } else {
-      String lostOption = report.lost().isEmpty() ? "" : " --lost " + format(report.lost());
-      console()
-          .printMessage(
-              "nothing was changed. Make sure that all lost nodes are stopped, and run:"
-                  + " ./ottla node recover-cells%s --execute".formatted(lostOption));
+      printHowToExecute("recover-cells", report.lost());
     }
   }
 

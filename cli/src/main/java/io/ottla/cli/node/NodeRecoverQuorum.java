@@ -1,9 +1,6 @@
 package io.ottla.cli.node;
 
-import java.util.ArrayList;
-import java.util.List;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
 
 /** {@code ./ottla node recover-quorum}. */
 @Command(
@@ -13,17 +10,7 @@ import picocli.CommandLine.Option;
           + " Prints the plan unless --execute is given.",
       "Stability: experimental."
     })
-final class NodeRecoverQuorum extends NodeAdminCommand {
-  @Option(
-      names = "--lost",
-      paramLabel = "ID",
-      split = ",",
-      description = "Ids of all unreachable nodes. Make sure that they are stopped.")
-  private List<Integer> lost = new ArrayList<>();
-
-  @Option(names = "--execute", description = "Carry out the plan.")
-  private boolean execute;
-
+final class NodeRecoverQuorum extends NodeRecoveryCommand {
   @Override
   protected void run(NodeAdmin admin) {
     QuorumRecoveryReport report = admin.recoverQuorum(lost, execute);
@@ -38,17 +25,7 @@ final class NodeRecoverQuorum extends NodeAdminCommand {
     if (report.executed()) {
       console().printMessage("recovered the controller quorum");
     } else {
-      String lostOption = report.lost().isEmpty() ? "" : " --lost " + format(report.lost());
-      console()
-          .printMessage(
-              "nothing was changed. Make sure that all lost nodes are stopped, and run:"
-                  + " ./ottla node recover-quorum%s --execute".formatted(lostOption));
+      printHowToExecute("recover-quorum", report.lost());
     }
-  }
-
-  static String format(List<Integer> nodes) {
-    return nodes.isEmpty()
-        ? "none"
-        : String.join(",", nodes.stream().map(String::valueOf).toList());
   }
 }
