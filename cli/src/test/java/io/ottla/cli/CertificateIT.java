@@ -45,6 +45,18 @@ class CertificateIT {
     assertThat(certFile("")).doesNotExist();
   }
 
+  @Test
+  void issuesNothingWithoutTheKeyOfTheCa() throws IOException {
+    Files.writeString(Files.createDirectory(certFile("")).resolve("ca.pem"), "a node's copy");
+
+    Result result =
+        CliProcess.withoutServer(directory)
+            .run("certs", "--dir", certFile("").toString(), "--create-ca");
+
+    assertThat(result.exitCode()).isNotZero();
+    assertThat(result.err()).contains("ca-key.pem", "Run this command where");
+  }
+
   private String[] asClient(String client, String... command) {
     String[] tlsOptions = {
       "--cacert", certFile("ca.pem").toString(),

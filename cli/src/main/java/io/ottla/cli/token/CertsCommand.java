@@ -77,6 +77,13 @@ public final class CertsCommand extends ConsoleCommand {
               + " has no CA. To renew or add a certificate, give the directory of your CA with"
               + " --dir. For a new CA, which no client or node trusts yet, add --create-ca.");
     }
+    if (Files.exists(directory.resolve("ca.pem"))
+        && !Files.exists(directory.resolve("ca-key.pem"))) {
+      throw CommandFailure.failed(
+          directory.toAbsolutePath()
+              + " has the certificate of a CA, but not its ca-key.pem. Run this command where the"
+              + " CA was created, or create another CA in an empty directory.");
+    }
     CertificateAuthority authority = CertificateAuthority.open(new SystemDisk(), directory);
     Path certificate =
         isForClient
