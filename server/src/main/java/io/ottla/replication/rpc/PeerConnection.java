@@ -121,7 +121,7 @@ public final class PeerConnection implements AutoCloseable {
               : tls.get().handshakeAsClient(rawSocket, address.getHostString());
       PeerConnection connection = new PeerConnection(rawSocket, socket, name);
       connection.exchange(Hello.forService(service).toFrame());
-      tls.ifPresent(secured -> secured.onConnected(address));
+      tls.ifPresent(secured -> secured.onConnected(address, service));
       return connection;
     } catch (IOException e) {
       Sockets.closeQuietly(rawSocket);

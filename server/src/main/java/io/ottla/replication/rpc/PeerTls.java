@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
@@ -26,10 +27,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -46,7 +50,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: the certificate in use names this node's host, and was issued by a CA that this
  * node trusts. {@link #poll} applies modified files to new connections if they keep that invariant,
- * and closes the connections of peers whose CA was removed.
+ * and closes the connections of peers whose CA was removed. Other connections stay open, so it also
+ * opens one to each peer, to find out at once whether that accepts the new certificate.
  */
 public final class PeerTls {
   private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
@@ -61,6 +66,8 @@ public final class PeerTls {
    */
   private static final Duration FAILURE_RETENTION = Duration.ofMinutes(1);
 
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
+
   private final PeerFiles files;
   private final String host;
   private final WatchedFiles watchedFiles;
@@ -68,6 +75,12 @@ public final class PeerTls {
 
   /** The latest failure of an outbound handshake, by the peer's address. A success removes it. */
   private final Map<String, Failure> failures = new ConcurrentSkipListMap<>();
+
+  /** A service of each peer that has answered. */
+  private final Map<InetSocketAddress, String> services = new ConcurrentHashMap<>();
+
+  /** The peers that have not answered since the files were reloaded. */
+  private final Set<InetSocketAddress> unconfirmed = ConcurrentHashMap.newKeySet();
 
   /** The peer's certificate chain for each raw socket. Guarded by itself. */
   private final Map<Socket, X509Certificate[]> peerChains = new WeakHashMap<>();
@@ -113,6 +126,20 @@ public final class PeerTls {
   void poll() {
     watchedFiles.poll();
     expiryWarning.logDaily(expiresAt(), Instant.now());
+    unconfirmed.forEach(this::probe);
+  }
+
+  /** Opens a connection, which records the result of its handshake. */
+  private void probe(InetSocketAddress peer) {
+    try {
+      PeerConnection.open(peer, Optional.of(this), services.get(peer), PROBE_TIMEOUT).close();
+    } catch (IOException e) {
+      // A rejection arrives as an alert, or as the reset that follows it.
+      if (e instanceof SSLException || e.getClass() == SocketException.class) {
+        return; // The next poll tries again.
+      }
+    }
+    unconfirmed.remove(peer);
   }
 
   private Map<String, String> load() throws IOException {
@@ -125,6 +152,7 @@ public final class PeerTls {
     LoadedFiles next = createContext(certifiedKey);
     verify(next, /* isFirst= */ previous == null);
     loaded = next;
+    unconfirmed.addAll(services.keySet());
     if (previous != null && !authorities(next).containsAll(authorities(previous))) {
       closeUntrustedConnections(next.trustManager());
     }
@@ -250,7 +278,8 @@ public final class PeerTls {
    * Records that a peer has answered. In TLS 1.3, a client's handshake ends before the server has
    * verified its certificate.
    */
-  void onConnected(InetSocketAddress peer) {
+  void onConnected(InetSocketAddress peer, String service) {
+    services.putIfAbsent(peer, service);
     failures.remove(describe(peer));
   }
 

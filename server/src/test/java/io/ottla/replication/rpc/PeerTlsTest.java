@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry;
@@ -278,6 +279,31 @@ class PeerTlsTest {
     install(authorities, Files.readString(untrustedFiles.authorities()));
     clientTls.poll();
     call(clientTls);
+    assertThat(clientTls.warnings()).isEmpty();
+  }
+
+  @Test
+  void warnsAtOnceIfAPeerRejectsTheNewCertificate() throws Exception {
+    var files =
+        new PeerFiles(
+            Files.copy(clientFiles.certificate(), directory.resolve("client.pem")),
+            Files.copy(clientFiles.key(), directory.resolve("client-key.pem")),
+            untrustedFiles.authorities());
+    PeerTls clientTls = openClient(files);
+    call(clientTls);
+
+    install(files.key(), Files.readString(untrustedFiles.key()));
+    install(files.certificate(), Files.readString(untrustedFiles.certificate()));
+    await()
+        .untilAsserted(
+            () -> {
+              clientTls.poll();
+              assertThat(clientTls.warnings()).singleElement().asString().contains("handshake");
+            });
+
+    install(serverFiles.authorities(), Files.readString(untrustedFiles.authorities()));
+    serverTls.poll();
+    clientTls.poll();
     assertThat(clientTls.warnings()).isEmpty();
   }
 
