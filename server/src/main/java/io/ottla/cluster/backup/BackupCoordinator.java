@@ -337,7 +337,7 @@ final class BackupCoordinator {
     if (finished.isCompletedExceptionally()) {
       collectionError =
           Optional.of(
-              "garbage collection failed: " + Failure.of(finished.exceptionNow()).message());
+              BackupStatus.COLLECTION_FAILED + Failure.of(finished.exceptionNow()).message());
       recollectAtMs = host.clock().millis() + period.toMillis() / COLLECTION_RETRIES;
       return;
     }

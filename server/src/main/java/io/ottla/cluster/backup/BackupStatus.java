@@ -16,6 +16,9 @@ import java.util.Optional;
 public record BackupStatus(
     State state, long restorePoint, long restorePointTimeMs, long lagMs, Optional<String> error) {
 
+  /** The start of an {@code error} of the garbage collection. */
+  public static final String COLLECTION_FAILED = "garbage collection failed: ";
+
   /** Whether restore points are being written. */
   public enum State {
     /** There is no bucket, or the cluster is a drill. */

@@ -1,6 +1,7 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.archive.BackupLease;
+import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.service.admin.backup.BackupListing.Entry;
 import io.ottla.storage.bucket.BucketSettings;
 import java.time.Duration;
@@ -14,7 +15,8 @@ import java.util.UUID;
  *
  * <p>A restore point has every event that was deleted after its time. Garbage collection keeps the
  * oldest one younger than the {@code delay}, even for an idle cluster. An older one therefore shows
- * a missed deadline, whatever the cause. Only a lease keeps events that no restore point has.
+ * a missed deadline, whatever the cause. Only a lease, or a garbage collection that cannot delete,
+ * keeps events that no restore point has.
  *
  * @param delay the {@link BucketSettings#erasureDelay} of this server
  * @param now the wall-clock time
@@ -24,7 +26,9 @@ record BucketErasure(Duration delay, Instant now) {
   Optional<String> findWarning(Entry backup) {
     return switch (backup.state()) {
       case STARTING, ACTIVE, FAILING, UNKNOWN, DAMAGED ->
-          describeLeases(backup).or(() -> describeLateCollection(backup));
+          describeLeases(backup)
+              .or(() -> describeFailedCollection(backup))
+              .or(() -> describeLateCollection(backup));
       case FENCED -> describeLateCollection(backup);
       case DELETED, STANDALONE -> describeAbandoned(backup, backup.oldestRestorePoint());
       // While another deployment adds restore points, its own retention applies.
@@ -43,6 +47,13 @@ record BucketErasure(Duration delay, Instant now) {
         ("deleted events stay in the segments of the previous lease holders %s. Once a holder is"
                 + " gone for good, run: ottla backup retire %s HOLDER")
             .formatted(holders, uniqueName(backup)));
+  }
+
+  private static Optional<String> describeFailedCollection(Entry backup) {
+    return backup
+        .error()
+        .filter(error -> error.startsWith(BackupStatus.COLLECTION_FAILED))
+        .map(_ -> "deleted events stay in the bucket until its garbage collection works again");
   }
 
   /** If the bucket is unreachable, only the newest restore point is known. */

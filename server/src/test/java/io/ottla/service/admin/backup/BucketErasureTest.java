@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -60,6 +61,25 @@ class BucketErasureTest {
     } else {
       assertThat(warning.orElseThrow()).contains(expected);
     }
+  }
+
+  @Test
+  void warnsIfGarbageCollectionFails() {
+    var backup =
+        new Entry(
+            "main",
+            new UUID(1, 1),
+            State.ACTIVE,
+            daysAgo(1),
+            daysAgo(0),
+            OptionalLong.empty(),
+            Optional.of("garbage collection failed: cannot delete a segment"),
+            Optional.empty(),
+            Optional.empty(),
+            List.of());
+
+    assertThat(new BucketErasure(Duration.ofDays(5), NOW).findWarning(backup).orElseThrow())
+        .contains("garbage collection");
   }
 
   private static Optional<Instant> daysAgo(Integer days) {
