@@ -17,7 +17,7 @@ import java.util.UUID;
  * @param endOffsets the final end offset (exclusive) of each partition. Empty if they are unknown,
  *     in which case {@code expiredBySource} may be incomplete too
  * @param expiredBySource the unfinished jobs and dead letters that are still missing, by the id of
- *     each {@link Queue.QueueSource} that has any
+ *     each {@link Queue.QueueSource} that had any at the deletion
  */
 public record TopicDeletion(
     @JsonProperty("topic_id") UUID topicId,

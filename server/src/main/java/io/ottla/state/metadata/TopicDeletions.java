@@ -74,7 +74,7 @@ final class TopicDeletions {
   /** Returns the time of the last deletion by which a source still lacks jobs, or 0. */
   private static long latestLossMs(List<TopicDeletion> deletions, long sourceId) {
     return deletions.stream()
-        .filter(deletion -> deletion.expiredBySource().containsKey(sourceId))
+        .filter(deletion -> deletion.expiredBySource().getOrDefault(sourceId, 0L) > 0)
         .mapToLong(TopicDeletion::deletedAtMs)
         .max()
         .orElse(0);

@@ -183,6 +183,22 @@ class UndoLossTest {
   }
 
   @Test
+  void jobsOfADeletedTopicAreInOneRestoredTopicAtATime() {
+    publish(3);
+    delete();
+    restore("{'topics':['$'],'as':'$-first'}");
+
+    Api.Response repeating = api.restore(json("{'topics':['$']}"));
+    assertThat(api.delete("/topic/" + name + "-first?force=true").status()).isEqualTo(204);
+    JsonNode second = restore("{'topics':['$'],'as':'$-second'}");
+
+    repeating.problem(409, "topic_exists");
+    assertThat(repeating.text()).contains(name + "-first");
+    assertLoss(second, 0, 0);
+    assertThat(queue("ready")).containsExactly("3");
+  }
+
+  @Test
   void nameOfTwoDeletedTopicsNeedsAnIdAndTheOtherLossStaysCounted() {
     publish(2);
     delete();

@@ -1,6 +1,9 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.restore.RestoreRejectedException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.Queues;
 import io.ottla.state.datagroup.DataCommand.OfQueue;
@@ -72,12 +75,15 @@ final class QueueRestorer {
     }
   }
 
-  /** Adds the topic to the queue of a source, unless it has the topic or cannot get it. */
+  /**
+   * Adds the topic to the queue of a source, unless it has the topic or a copy, or cannot get it.
+   */
   private void addSource(long oldSourceId) {
     Topic topic = copy.target();
     var added = new QueueSource(Lease.randomId(), topic.name(), topic.id(), List.of());
     view.queueOfSource(oldSourceId)
         .filter(queue -> queue.source(topic.name()).isEmpty())
+        .filter(queue -> findCopy(view, queue, copy.source()).isEmpty())
         .filter(queue -> Queues.validateNewSource(queue, topic).isEmpty())
         .flatMap(queue -> match(queue, added))
         .ifPresent(
@@ -85,6 +91,38 @@ final class QueueRestorer {
               matches.add(match);
               addedSources.put(oldSourceId, added);
             });
+  }
+
+  /**
+   * Rejects the restore of a deleted topic under a name that a queue consumes, if that queue has
+   * its jobs already from a restore under another name.
+   */
+  static void requireNoCopy(ClusterView view, Topic source, String name)
+      throws RestoreRejectedException {
+    if (view.topicDeletion(source.id()).isEmpty()) {
+      return;
+    }
+    for (Queue queue : view.queuesOf(name)) {
+      Optional<Topic> other = findCopy(view, queue, source);
+      if (other.isPresent()) {
+        throw new RestoreRejectedException(
+            ServiceError.of(
+                ErrorCode.TOPIC_EXISTS,
+                ("the topic was already restored as %s, and queue %s would get its jobs twice:"
+                        + " delete that topic, or remove it from the queue")
+                    .formatted(other.get().name(), queue.name())));
+      }
+    }
+  }
+
+  /** Returns a topic of the queue that was restored from the original. */
+  private static Optional<Topic> findCopy(ClusterView view, Queue queue, Topic original) {
+    return queue.sources().stream()
+        .flatMap(source -> view.topic(source.topic()).stream())
+        .filter(
+            topic ->
+                topic.origins().stream().anyMatch(origin -> origin.topicId().equals(original.id())))
+        .findFirst();
   }
 
   /** A state cannot gain or lose order by key. The reconciler applies any other change. */

@@ -87,7 +87,6 @@ final class TopicHistory {
         new HashMap<>(deletion.map(TopicDeletion::expiredBySource).orElse(Map.of()));
     expired.replaceAll(
         (id, jobs) -> queues.returnsJobsOf(id) ? Math.min(jobs, missingEvents) : jobs);
-    expired.values().removeIf(jobs -> jobs == 0);
 
     TopicLoss loss = new TopicLoss(damaged, OptionalLong.empty(), OptionalLong.empty());
     if (later.isPresent()) {
