@@ -163,11 +163,14 @@ public final class HttpServer {
     }
 
     /**
-     * Returns warnings about missing TLS or authentication. The list is empty if both are enabled
-     * or the server listens only on loopback.
+     * Returns warnings about files that were not reloaded and, unless the server listens only on
+     * loopback, about missing TLS or authentication.
      */
     public List<String> warnings() {
-      List<String> warnings = new ArrayList<>();
+      List<String> warnings = new ArrayList<>(authenticators.warnings());
+      if (tls.filter(TlsIdentity::hasRejectedFiles).isPresent()) {
+        warnings.add("the changed TLS certificates were not loaded: see the log");
+      }
       if (origins.isRemotelyReachable() && tls.isEmpty()) {
         warnings.add("INSECURE: without TLS, anyone on the network can read and modify requests");
       }
@@ -256,7 +259,7 @@ public final class HttpServer {
             dispatcher.counts(),
             security.auditLog(),
             security.tokens(),
-            security.warnings(),
+            security::warnings,
             url()));
   }
 

@@ -76,7 +76,7 @@ final class Routes {
       ServerCounts counts,
       AuditLog auditLog,
       Optional<Tokens> tokens,
-      List<String> warnings,
+      Supplier<List<String>> warnings,
       String url) {
     List<Route> routes = new ArrayList<>();
     routes.addAll(new ClusterRoutes(services).routes());
@@ -124,10 +124,10 @@ final class Routes {
     return new RouteTable(SafeModeRoutes.restrict(routes, services.safeMode()));
   }
 
-  private static HealthRoutes health(Readiness readiness, List<String> warnings) {
+  private static HealthRoutes health(Readiness readiness, Supplier<List<String>> warnings) {
     return new HealthRoutes(
         readiness::reasonsNotReady,
         readiness::reasonsNodeNotReady,
-        () -> Stream.concat(warnings.stream(), readiness.warnings().stream()).toList());
+        () -> Stream.concat(warnings.get().stream(), readiness.warnings().stream()).toList());
   }
 }

@@ -50,6 +50,11 @@ public interface Authenticator {
     return false;
   }
 
+  /** Returns what an operator must correct, for the readiness probe. It names no files. */
+  default Optional<String> warning() {
+    return Optional.empty();
+  }
+
   /**
    * Returns whether the principal's credentials are so limited and short-lived that they may be
    * sent in a URL, which proxies and browsers record.

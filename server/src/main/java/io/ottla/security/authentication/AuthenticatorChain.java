@@ -47,6 +47,11 @@ public final class AuthenticatorChain {
     return authenticators.isEmpty() && certificates.isEmpty();
   }
 
+  /** Returns what an operator must correct. */
+  public List<String> warnings() {
+    return authenticators.stream().flatMap(each -> each.warning().stream()).toList();
+  }
+
   /** Returns whether clients may present a certificate instead of other credentials. */
   public boolean acceptsCertificates() {
     return certificates.isPresent();

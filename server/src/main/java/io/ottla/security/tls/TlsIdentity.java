@@ -81,6 +81,11 @@ public final class TlsIdentity implements AutoCloseable {
     return identity;
   }
 
+  /** Returns whether a changed file was not loaded, so that its previous contents are in use. */
+  public boolean hasRejectedFiles() {
+    return watchedFiles.stream().anyMatch(WatchedFiles::isRejected);
+  }
+
   /** Reloads the files that have changed. Only one thread may call this. */
   void poll() {
     watchedFiles.forEach(WatchedFiles::poll);

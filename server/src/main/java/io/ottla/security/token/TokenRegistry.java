@@ -74,6 +74,9 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
    */
   private String lastLoggedError = "";
 
+  /** Whether the file was missing, corrupt or stale when it was last examined. */
+  private volatile boolean isFileIgnored;
+
   /**
    * Identifies a version of the file. Each update creates a new file, and thus changes the file
    * key.
@@ -197,6 +200,7 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
       lastLoggedError = "";
     } catch (IOException | RuntimeException | Error e) {
       loadedStamp = null;
+      isFileIgnored = true;
       if (!lastLoggedError.equals(e.toString())) {
         lastLoggedError = e.toString();
         LOG.error("failed to reload tokens, keeping the previous ones: {}", lastLoggedError);
@@ -214,6 +218,7 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
     TokenFile.Reload reload = file.reload();
     loaded = reload.current();
     loadedStamp = stamp;
+    isFileIgnored = reload.isStale();
     report(reload);
   }
 
@@ -324,6 +329,13 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
   public boolean mayLackCredentials() {
     CommittedTokens source = committed;
     return source != null && source.isIsolated();
+  }
+
+  @Override
+  public Optional<String> warning() {
+    return isFileIgnored
+        ? Optional.of("the token file is ignored, and the previous tokens stay valid: see the log")
+        : Optional.empty();
   }
 
   @Override

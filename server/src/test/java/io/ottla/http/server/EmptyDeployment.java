@@ -54,7 +54,7 @@ public final class EmptyDeployment implements AutoCloseable {
 
   public List<Route> routes() {
     return Routes.of(
-            services, new ServerCounts(), new AuditLog(), Optional.of(tokens), List.of(), "")
+            services, new ServerCounts(), new AuditLog(), Optional.of(tokens), List::of, "")
         .routes();
   }
 

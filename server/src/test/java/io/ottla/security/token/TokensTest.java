@@ -157,6 +157,7 @@ class TokensTest {
       assertThat(registry.authenticate(revoked)).isEmpty();
       assertThat(registry.authenticate(current)).isPresent();
       assertThat(auditedReloads()).containsExactly("failed {added=[first], removed=[second]}");
+      assertThat(registry.warning()).isPresent();
     }
 
     Tokens restarted = commandLine(file.path());
@@ -240,7 +241,7 @@ class TokensTest {
   }
 
   @Test
-  void missingOrCorruptFileLocksNobodyOutAndIsNotOverwritten() throws Exception {
+  void missingOrCorruptFileLocksNobodyOutAndPreventsNoRevocation() throws Exception {
     CreatedToken created = create("web");
     try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
       Files.delete(file.path());
@@ -252,10 +253,17 @@ class TokensTest {
       Files.writeString(file.path(), "{\"version\":3,");
       registry.pollNow();
       assertThat(registry.authenticate(created.secret().reveal())).isPresent();
-      assertThatThrownBy(() -> create("another"))
-          .isInstanceOf(IOException.class)
+      assertThatThrownBy(() -> commandLine(file.path()).revoke("web"))
           .hasMessageContaining("is not a valid token file: line 1");
-      assertThat(file.path()).hasContent("{\"version\":3,");
+      assertThat(registry.warning()).isPresent();
+      assertThat(tokens.list()).hasSize(1);
+
+      tokens.revoke("web");
+      registry.pollNow();
+
+      assertThat(registry.authenticate(created.secret().reveal())).isEmpty();
+      assertThat(registry.warning()).isEmpty();
+      assertThat(directory.resolve("tokens.json.replaced")).hasContent("{\"version\":3,");
     }
   }
 
