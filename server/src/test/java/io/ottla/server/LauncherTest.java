@@ -2,6 +2,7 @@ package io.ottla.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.server.config.Settings;
@@ -141,6 +142,55 @@ class LauncherTest {
             .toList();
     startedProcesses.addAll(processes);
     return processes;
+  }
+
+  @Test
+  void workerAsProcessOneLeavesNoZombies() throws IOException, InterruptedException {
+    // Like the JVM, cat collects no orphans. It ends once the orphan's process id is gone.
+    Process launcher =
+        workAsProcessOne(
+            """
+            mkfifo "$WORK/fifo" "$WORK/result"
+            (
+              orphan=$(sh -c 'cat "$WORK/fifo" >/dev/null & echo $!')
+              until [ "$(cat /proc/$$/comm)" = cat ]; do sleep 0.05; done
+              : >"$WORK/fifo"
+              while kill -0 "$orphan" 2>/dev/null; do sleep 0.05; done
+              echo collected >"$WORK/result"
+            ) &
+            exec cat "$WORK/result"
+            """);
+
+    assertThat(awaitOutput(launcher)).isEqualTo("collected\n");
+  }
+
+  @Test
+  void workerAsProcessOneGetsEachSignalAndReturnsItsExitCode()
+      throws IOException, InterruptedException {
+    Process launcher =
+        workAsProcessOne(
+            """
+            trap 'echo TERM; kill -HUP 1' TERM
+            trap 'echo HUP; exit 7' HUP
+            kill -TERM 1
+            while true; do sleep 0.05; done
+            """);
+
+    assertThat(awaitOutput(launcher)).isEqualTo("TERM\nHUP\n");
+    assertThat(launcher.exitValue()).isEqualTo(7);
+  }
+
+  /** Runs {@code ottla work} in a new PID namespace, with a script in place of the JVM. */
+  private Process workAsProcessOne(String script) throws IOException, InterruptedException {
+    String unshare = "unshare --user --map-root-user --pid --fork --mount-proc --kill-child";
+    assumeThat(new ProcessBuilder("sh", "-c", unshare + " true").start().waitFor())
+        .as("no PID namespaces")
+        .isZero();
+    stubAotTraining("exit 0;; *io.ottla.cli.Main*) " + script);
+    Files.writeString(
+        workDirectory.resolve("init"),
+        "exec " + unshare + " bash \"$WORK/ottla\" --url URL --json work q -- true");
+    return runScript("init", "", Map.of());
   }
 
   @Test
