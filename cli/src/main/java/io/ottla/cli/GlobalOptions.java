@@ -9,7 +9,7 @@ import java.util.List;
  */
 final class GlobalOptions {
   private static final List<String> VALUE_OPTIONS =
-      List.of("--url", "--cacert", "--cert", "--cert-key", "--cluster");
+      List.of("--url", "--access-token-file", "--cacert", "--cert", "--cert-key", "--cluster");
   private static final String JSON_FLAG = "--json";
 
   private GlobalOptions() {}

@@ -17,6 +17,8 @@ public final class Main {
     Locale.setDefault(Locale.ROOT);
     // Some commands run server code, which logs its normal operation at INFO.
     System.setProperty("ottla.log.level", "WARN");
+    // By default, the JDK does not send the password in HTTPS_PROXY to that proxy.
+    System.getProperties().putIfAbsent("jdk.http.auth.tunneling.disabledSchemes", "");
     Console console =
         new Console(
             new FileInputStream(FileDescriptor.in),

@@ -105,17 +105,24 @@ final class CliProcess {
   /** Runs a command to completion in a child process, with stdin redirected from a file. */
   Result runWithInput(Path stdinFile, String... arguments)
       throws IOException, InterruptedException {
+    return complete(processBuilder(arguments).redirectInput(stdinFile.toFile()));
+  }
+
+  /** Runs a command to completion in a child process, with additional environment variables. */
+  Result runWithVariables(Map<String, String> variables, String... arguments)
+      throws IOException, InterruptedException {
+    ProcessBuilder builder = processBuilder(arguments);
+    builder.environment().putAll(variables);
+    return complete(builder);
+  }
+
+  private Result complete(ProcessBuilder builder) throws IOException, InterruptedException {
     Path out = Files.createTempFile(directory, "out-", "");
     Path err = Files.createTempFile(directory, "err-", "");
-    Process process =
-        processBuilder(arguments)
-            .redirectInput(stdinFile.toFile())
-            .redirectOutput(out.toFile())
-            .redirectError(err.toFile())
-            .start();
+    Process process = builder.redirectOutput(out.toFile()).redirectError(err.toFile()).start();
     if (!process.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)) {
       process.destroyForcibly();
-      throw new IOException("command timed out: " + String.join(" ", arguments));
+      throw new IOException("command timed out: " + builder.command());
     }
     return new Result(process.exitValue(), out, Files.readString(err, StandardCharsets.UTF_8));
   }

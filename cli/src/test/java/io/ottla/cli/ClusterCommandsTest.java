@@ -81,7 +81,7 @@ class ClusterCommandsTest {
         "POST /restore",
         409,
         """
-        {"code":"cluster_exists","detail":"retry with \\"topics\\", \\"into\\" or \\"take_over\\""}\
+        {"code":"cluster_exists","retriable":false,"detail":"retry with \\"topics\\", \\"into\\" or \\"take_over\\""}\
         """);
 
     assertThat(shell.run("restore").err()).contains("retry with --topic, --into or --take-over");
@@ -184,7 +184,8 @@ class ClusterCommandsTest {
 
   @Test
   void statusFailsWithReasonsWhenServerIsNotReady() {
-    stubReadiness(503, "{\"code\":\"not_ready\",\"reasons\":[\"c1: no \\\"leader\\\"\"]}");
+    stubReadiness(
+        503, "{\"code\":\"not_ready\",\"retriable\":true,\"reasons\":[\"c1: no \\\"leader\\\"\"]}");
     shell.server.stub("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
     shell.server.stub("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
 
@@ -209,8 +210,8 @@ class ClusterCommandsTest {
 
   @Test
   void statusPrintsReasonsEvenWithoutController() {
-    stubReadiness(503, "{\"code\":\"not_ready\",\"reasons\":[\"isolated\"]}");
-    shell.server.stub("GET /cluster", 503, "{\"code\":\"no_leader\"}");
+    stubReadiness(503, "{\"code\":\"not_ready\",\"retriable\":true,\"reasons\":[\"isolated\"]}");
+    shell.server.stub("GET /cluster", 503, "{\"code\":\"no_leader\",\"retriable\":true}");
 
     Result result = shell.run("status");
 

@@ -31,7 +31,8 @@ class CommandLineBehaviorTest {
     shell.server.stub(
         "GET /topic/nope",
         404,
-        "{\"code\":\"topic_not_found\",\"detail\":\"topic nope does not exist\"}");
+        "{\"code\":\"topic_not_found\",\"retriable\":false,\"detail\":\"topic nope does not"
+            + " exist\"}");
 
     for (String[] command :
         new String[][] {{"topic", "describe", "nope"}, {"produce", "nope"}, {"consume", "nope"}}) {
@@ -43,7 +44,9 @@ class CommandLineBehaviorTest {
   @Test
   void rejectedRequestExitsWith1() {
     shell.server.stub(
-        "POST /topic", 409, "{\"code\":\"topic_exists\",\"detail\":\"there is\\none\"}");
+        "POST /topic",
+        409,
+        "{\"code\":\"topic_exists\",\"retriable\":false,\"detail\":\"there is\\none\"}");
 
     assertThat(shell.run("topic", "create", "liked"))
         .isEqualTo(new Result(1, "", "ottla: there is one (topic_exists)\n"));
@@ -177,7 +180,8 @@ class CommandLineBehaviorTest {
   @Test
   void escapesTerminalControlCharactersInResponses() {
     shell.server.stub("GET /topic/liked", 200, Shell.TOPIC.replace("lz4", "\\u001b[2J"));
-    shell.server.stub("GET /topic/t", 404, "{\"code\":\"c\",\"detail\":\"\\u001b[2J\"}");
+    shell.server.stub(
+        "GET /topic/t", 404, "{\"code\":\"c\",\"retriable\":false,\"detail\":\"\\u001b[2J\"}");
 
     assertThat(shell.runWithInput("12", "", "topic", "describe", "liked").out())
         .contains("\\x1b[2J");
@@ -231,7 +235,8 @@ class CommandLineBehaviorTest {
     shell.server.stub(
         "POST /cluster",
         400,
-        "{\"code\":\"invalid_request\",\"detail\":\"\\\"num_brokers\\\" must be from 1 to 9.\"}");
+        "{\"code\":\"invalid_request\",\"retriable\":false,\"detail\":\"\\\"num_brokers\\\" must be"
+            + " from 1 to 9.\"}");
 
     assertThat(shell.run("cluster", "create", "c", "--brokers", "99").err())
         .isEqualTo("ottla: --brokers must be from 1 to 9. (invalid_request)\n");

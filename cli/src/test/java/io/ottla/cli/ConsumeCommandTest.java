@@ -284,7 +284,8 @@ class ConsumeCommandTest {
   @Test
   void retriesFetchWhenPartitionHasNoLeader() {
     String request = QUERY + "&partition=1&offset=5";
-    shell.server.stub(request, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
+    shell.server.stub(
+        request, 503, "{\"code\":\"no_leader\",\"retriable\":true,\"retriable\":true}");
     stubFetch(request, 7, eventJson(1, 5, 20, "1"));
 
     assertThat(shell.run("consume", "liked", "-p1").out()).isEqualTo("1\n");
@@ -354,9 +355,13 @@ class ConsumeCommandTest {
   void fallsBackToLogStartOffsetAfterRetention() {
     String timestampQuery =
         QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=0&from=1767225600000";
-    shell.server.stub(timestampQuery, 410, "{\"code\":\"offset_out_of_range\",\"start_offset\":1}");
+    shell.server.stub(
+        timestampQuery,
+        410,
+        "{\"code\":\"offset_out_of_range\",\"retriable\":false,\"start_offset\":1}");
     String startOffsetQuery = QUERY + "&partition=0&offset=1";
-    shell.server.stub(startOffsetQuery, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
+    shell.server.stub(
+        startOffsetQuery, 503, "{\"code\":\"no_leader\",\"retriable\":true,\"retriable\":true}");
     stubFetch(startOffsetQuery, 2, eventJson(0, 1, 1, "\"left\""));
 
     assertThat(shell.run("consume", "liked", "-p0", "-o", "2026-01-01T00:00:00Z"))
@@ -455,7 +460,7 @@ class ConsumeCommandTest {
         eventJson(1, 5, 1, "2"));
     stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
     stubGroupPosition(7);
-    String error = "{\"code\":\"not_assigned\",\"detail\":\"not yours\"}";
+    String error = "{\"code\":\"not_assigned\",\"retriable\":false,\"detail\":\"not yours\"}";
     shell.server.stub("POST /offset", 409, error);
     shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
     shell.server.stub("POST /offset", 409, error);

@@ -61,7 +61,7 @@ class ManifestCommandsTest {
         "POST /manifest",
         400,
         """
-        {"code":"invalid_request","line":3,"detail":"line 3: \\"partitions\\" must be an integer."}
+        {"code":"invalid_request","retriable":false,"line":3,"detail":"line 3: \\"partitions\\" must be an integer."}
         """);
 
     assertThat(shell.run("apply", "-").err())

@@ -265,7 +265,9 @@ class ProduceCommandTest {
     shell.server.stub(
         "POST /events",
         403,
-        _ -> "{\"code\":\"forbidden\",\"detail\":\"not you\",\"may_be_appended\":false}");
+        _ ->
+            "{\"code\":\"forbidden\",\"retriable\":false,\"detail\":\"not"
+                + " you\",\"may_be_appended\":false}");
 
     Result result = shell.runWithInput("", "1\n2\n", "produce", "liked");
 

@@ -68,7 +68,8 @@ class QueueCommandsTest {
   void backfillContinuesUntilItIsCompleteAlsoWhileTheQueueIsFull() {
     String request = "POST /queue/q/backfill?cluster=c1";
     shell.server.stub(request, 200, "{\"count\":1000,\"complete\":false}");
-    shell.server.stub(request, 429, "{\"code\":\"too_many_queues\",\"detail\":\"full\"}");
+    shell.server.stub(
+        request, 429, "{\"code\":\"too_many_queues\",\"retriable\":false,\"detail\":\"full\"}");
     shell.server.stub(request, 200, "{\"count\":2,\"complete\":true}");
 
     assertThat(shell.run("queue", "backfill", "q", "--cluster=c1"))

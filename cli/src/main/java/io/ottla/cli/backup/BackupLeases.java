@@ -30,6 +30,6 @@ record BackupLeases(List<Lease> leases, String json) {
   }
 
   static BackupLeases of(Fields fields) {
-    return new BackupLeases(fields.objects("leases", Lease::of), fields.json());
+    return new BackupLeases(fields.require("leases").objects("leases", Lease::of), fields.json());
   }
 }

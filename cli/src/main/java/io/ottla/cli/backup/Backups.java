@@ -3,6 +3,7 @@ package io.ottla.cli.backup;
 import io.ottla.client.admin.Settings;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
@@ -33,8 +34,11 @@ final class Backups {
    * @return why the directory may still be an empty mount point; null if nothing suggests that
    */
   @Nullable String initialize(boolean force) {
-    return send(Request.post("backup", "init").field("force", force), TIMEOUT)
-        .optionalText("warning");
+    Fields result = send(Request.post("backup", "init").field("force", force), TIMEOUT);
+    if (!result.members().containsKey("warning")) {
+      throw Response.malformed("The response field \"warning\" is missing.", null);
+    }
+    return result.optionalText("warning");
   }
 
   /**
@@ -82,7 +86,9 @@ final class Backups {
    * @param force whether to proceed although the cluster may be running elsewhere
    */
   void delete(String name, boolean force) {
-    send(Request.delete("backup", name).query("force", force), NO_TIMEOUT);
+    transport.call(
+        Request.delete("backup", name).query("force", force).timeout(NO_TIMEOUT),
+        Response::requireNoContent);
   }
 
   /**
@@ -102,7 +108,9 @@ final class Backups {
    * @param holder an id from {@link #leases}
    */
   void retire(String name, String holder) {
-    send(Request.delete("backup", name, "leases", holder), TIMEOUT);
+    transport.call(
+        Request.delete("backup", name, "leases", holder).timeout(TIMEOUT),
+        Response::requireNoContent);
   }
 
   /**
@@ -117,6 +125,6 @@ final class Backups {
   }
 
   private Fields send(Request request, Duration timeout) {
-    return Fields.of(transport.send(request.timeout(timeout)).orThrow());
+    return transport.call(request.timeout(timeout), Fields::of);
   }
 }

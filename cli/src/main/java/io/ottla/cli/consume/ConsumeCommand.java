@@ -5,12 +5,15 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.Retrier;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.TopicDescription;
+import io.ottla.client.consumer.GroupSession;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.ReadRequest;
+import io.ottla.client.wire.Retries;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +23,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -41,7 +45,6 @@ public final class ConsumeCommand extends ServerCommand {
   private static final int MIN_FETCH_BYTES = 64 * 1024;
   private static final int TOTAL_FETCH_BYTES = 32 * 1024 * 1024;
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
-  private static final int STOP_TIMEOUT_SECONDS = 10;
 
   @Parameters(
       paramLabel = "TOPIC",
@@ -148,13 +151,10 @@ public final class ConsumeCommand extends ServerCommand {
     }
     Printer printer = new Printer(console(), eventFormat(), count, timestampFilter());
     try (OttlaAdmin admin = new OttlaAdmin(server());
-        OttlaReader reader = new OttlaReader(server())) {
-      ReadContext context =
-          new ReadContext(
-              admin,
-              reader,
-              describeTopic(admin),
-              follow ? Retrier.withoutTimeout(console()) : Retrier.withDefaultTimeout(console()));
+        OttlaReader reader = new OttlaReader(server(), Duration.ZERO)) {
+      Retrier retrier =
+          follow ? Retrier.withoutTimeout(console()) : Retrier.withDefaultTimeout(console());
+      ReadContext context = new ReadContext(admin, reader, describeTopic(admin, retrier), retrier);
       if (filter != null) {
         validateFilter(context);
       }
@@ -174,9 +174,11 @@ public final class ConsumeCommand extends ServerCommand {
       OttlaAdmin admin, OttlaReader reader, @Nullable TopicDescription topic, Retrier retrier) {}
 
   /** Returns null if that is forbidden, because a {@code read} grant may still allow reading. */
-  private @Nullable TopicDescription describeTopic(OttlaAdmin admin) {
+  private @Nullable TopicDescription describeTopic(OttlaAdmin admin, Retrier retrier)
+      throws InterruptedException {
+    Supplier<TopicDescription> request = () -> admin.describeTopic(cluster.name(), topic);
     try {
-      return admin.describeTopic(cluster.name(), topic);
+      return follow ? retrier.call(request) : retrier.callFirst(request);
     } catch (OttlaException e) {
       if (group == null && e.code().equals("forbidden")) {
         return null;
@@ -399,7 +401,8 @@ public final class ConsumeCommand extends ServerCommand {
             request(context, MAX_FETCH_BYTES),
             context.retrier(),
             printer,
-            console());
+            console(),
+            GroupSession.MAX_HEARTBEAT_INTERVAL);
     String from =
         switch (start) {
           case ReadPosition.Latest() -> "latest";
@@ -433,7 +436,7 @@ public final class ConsumeCommand extends ServerCommand {
   }
 
   /**
-   * Stops consuming on JVM shutdown, for example after Ctrl-C. Waits up to 10 s for the loop to
+   * Stops consuming on JVM shutdown, for example after Ctrl-C. Waits up to 8 s for the loop to
    * commit the printed events and leave the group.
    */
   private void stop(GroupConsumeLoop loop, CountDownLatch finished) {
@@ -441,7 +444,7 @@ public final class ConsumeCommand extends ServerCommand {
     // Without actions, a further signal halts the process.
     console().onStopSignals();
     try {
-      if (!finished.await(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      if (!finished.await(Retries.STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
         console()
             .printMessage("ottla: the offsets of the last printed events may not be committed");
       }

@@ -2,37 +2,59 @@ package io.ottla.cli.consume;
 
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.Retrier;
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionProgress;
 import io.ottla.client.consumer.GroupPage;
+import io.ottla.client.consumer.GroupSession;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;
 import io.ottla.client.consumer.ReadRequest;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Consumes and prints events as a member of a consumer group. Commits the offsets of printed events
- * before each poll and on exit. Not thread-safe, except for {@link #stop}.
+ * every few seconds, before each poll and on exit. Not thread-safe, except for {@link #stop}.
+ *
+ * <p>A write blocks while the reader of the output is slow, so another thread prints each page. The
+ * calling thread sends all requests, which keeps the commits in order. Printing ends once a
+ * partition is lost or revoked, and the next poll then starts at the committed offsets.
  */
 final class GroupConsumeLoop {
+  /** Bounds the events that are buffered, and may still be written after a partition is lost. */
+  private static final int FLUSH_BYTES = 8 * 1024;
+
   private final OttlaReader reader;
   private final OttlaAdmin admin;
   private final ReadRequest request;
   private final Retrier retrier;
   private final Printer printer;
   private final Console console;
-  private final Map<TopicPartition, Long> uncommittedOffsets = new LinkedHashMap<>();
+  private final Duration heartbeatInterval;
+  private final GroupSession session = new GroupSession(GroupSession.DEFAULT_TIMEOUT);
+  private final CountDownLatch stopped = new CountDownLatch(1);
+
+  /** The offsets after the events that have been flushed and not yet committed. */
+  private final Map<TopicPartition, Long> uncommittedOffsets = new ConcurrentHashMap<>();
+
   private boolean allCommitted = true;
   private int emptyPolls;
   private boolean printedAll = true;
   private @Nullable GroupPage lastPage;
-  private volatile boolean stopped;
 
   GroupConsumeLoop(
       OttlaReader reader,
@@ -40,13 +62,15 @@ final class GroupConsumeLoop {
       ReadRequest request,
       Retrier retrier,
       Printer printer,
-      Console console) {
+      Console console,
+      Duration heartbeatInterval) {
     this.reader = reader;
     this.admin = admin;
     this.request = request;
     this.retrier = retrier;
     this.printer = printer;
     this.console = console;
+    this.heartbeatInterval = heartbeatInterval;
   }
 
   /**
@@ -59,30 +83,44 @@ final class GroupConsumeLoop {
    */
   boolean run(String group, String from, @Nullable Map<Integer, Long> endOffsets)
       throws InterruptedException {
-    lastPage = retrier.call(() -> reader.join(request, group, from));
+    poll(() -> reader.join(request, group, from));
     try {
-      while (print(lastPage, endOffsets)
+      while (printWithHeartbeats(lastPage(), endOffsets)
           || endOffsets == null
+          || !session.isPageValid()
           || hasRemainingEvents(group, endOffsets)) {
-        commit();
-        if (printer.isDone() || stopped) {
+        String cursor = session.isPageValid() ? lastPage().cursor() : null;
+        commit(group);
+        if (printer.isDone() || isStopped()) {
           break;
         }
-        String cursor = lastPage.cursor();
-        lastPage = retrier.call(() -> reader.poll(request, lastPage()));
-        boolean isEmpty = lastPage.events().isEmpty();
-        emptyPolls = isEmpty && !lastPage.scanLimitReached() ? emptyPolls + 1 : 0;
+        GroupPage page = poll(() -> reader.poll(request, lastPage().consumerId(), cursor));
+        boolean isEmpty = page.events().isEmpty();
+        emptyPolls = isEmpty && !page.scanLimitReached() ? emptyPolls + 1 : 0;
         if (endOffsets == null
             && isEmpty
-            && (emptyPolls == 1 || !Objects.equals(cursor, lastPage.cursor()))) {
+            && (emptyPolls == 1 || !Objects.equals(cursor, page.cursor()))) {
           skipGaps(assignedProgress(group));
         }
       }
     } finally {
-      commit();
+      commit(group);
       leave();
     }
     return allCommitted;
+  }
+
+  private GroupPage poll(Supplier<GroupPage> request) throws InterruptedException {
+    lastPage =
+        retrier.call(
+            () -> {
+              GroupSession.SendTime sentAt = session.now();
+              GroupPage page = request.get();
+              session.onPoll(sentAt, page.membership());
+              return page;
+            },
+            stopped);
+    return lastPage;
   }
 
   /** Returns the last poll response. Valid only after joining the group. */
@@ -92,30 +130,81 @@ final class GroupConsumeLoop {
 
   /** Signals {@link #run} to return. Does not wait for it. */
   void stop() {
-    stopped = true;
-    retrier.cancel();
+    stopped.countDown();
+  }
+
+  private boolean isStopped() {
+    return stopped.getCount() == 0;
+  }
+
+  /** Runs {@link #print} on another thread, and meanwhile sends heartbeats and commits. */
+  private boolean printWithHeartbeats(GroupPage page, @Nullable Map<Integer, Long> endOffsets)
+      throws InterruptedException {
+    var printing = new FutureTask<>(() -> print(page, endOffsets));
+    Thread.ofPlatform().daemon().name("output").start(printing);
+    while (true) {
+      try {
+        return printing.get(heartbeatInterval.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
+        keepAlive(page.consumerId());
+      } catch (ExecutionException e) {
+        throw e.getCause() instanceof RuntimeException failure
+            ? failure
+            : new IllegalStateException(e.getCause());
+      }
+    }
+  }
+
+  private void keepAlive(long consumerId) {
+    try {
+      GroupSession.SendTime sentAt = session.now();
+      session.onHeartbeat(sentAt, reader.heartbeat(consumerId));
+      Map<TopicPartition, Long> offsets = Map.copyOf(uncommittedOffsets);
+      if (!offsets.isEmpty() && session.isPageValid()) {
+        admin.commitOffsets(consumerId, offsets);
+        offsets.forEach(uncommittedOffsets::remove);
+      }
+    } catch (OttlaException e) {
+      // The next attempt may succeed. A persistent failure surfaces after the page.
+    }
   }
 
   /** Prints the events below the end offsets, and returns whether any were printed. */
   private boolean print(GroupPage page, @Nullable Map<Integer, Long> endOffsets) {
     printer.reportFilterErrors(page);
-    Map<TopicPartition, Long> nextOffsets = new LinkedHashMap<>();
+    Map<TopicPartition, Long> bufferedOffsets = new LinkedHashMap<>();
+    int bufferedBytes = 0;
+    boolean printedAny = false;
     for (JsonEvent event : page.events()) {
+      if (bufferedBytes == 0 && !session.isPageValid()) {
+        break;
+      }
       int partition = event.record().partition();
       long offset = event.record().offset();
       boolean inRange =
           endOffsets == null || offset < endOffsets.getOrDefault(partition, Long.MAX_VALUE);
-      if (inRange && !printer.isDone()) {
+      if (inRange && !printer.isDone() && !isStopped()) {
         printer.print(event);
-        nextOffsets.put(new TopicPartition(request.topic(), partition), offset + 1);
+        printedAny = true;
+        bufferedOffsets.put(new TopicPartition(request.topic(), partition), offset + 1);
+        bufferedBytes += event.json().length;
       } else {
         printedAll = false;
       }
+      if (bufferedBytes >= FLUSH_BYTES) {
+        flush(bufferedOffsets);
+        bufferedBytes = 0;
+      }
     }
+    flush(bufferedOffsets);
+    return printedAny;
+  }
+
+  /** Flushes the output. Only then may the offsets of its events be committed. */
+  private void flush(Map<TopicPartition, Long> bufferedOffsets) {
     printer.flush();
-    // Offsets may be committed only after the output is flushed.
-    uncommittedOffsets.putAll(nextOffsets);
-    return !nextOffsets.isEmpty();
+    uncommittedOffsets.putAll(bufferedOffsets);
+    bufferedOffsets.clear();
   }
 
   /**
@@ -184,12 +273,15 @@ final class GroupConsumeLoop {
     }
   }
 
-  private void commit() throws InterruptedException {
-    if (uncommittedOffsets.isEmpty()) {
-      return;
-    }
+  /** Commits with retries, also after a stop. */
+  private void commit(String group) throws InterruptedException {
     try {
-      retrier.call(() -> admin.commitOffsets(lastPage().consumerId(), uncommittedOffsets));
+      if (!uncommittedOffsets.isEmpty() && !session.isPageValid()) {
+        dropOvertakenOffsets(group);
+      }
+      if (!uncommittedOffsets.isEmpty()) {
+        retrier.call(() -> admin.commitOffsets(lastPage().consumerId(), uncommittedOffsets));
+      }
     } catch (OttlaException e) {
       if (!e.code().equals("not_assigned") || uncommittedOffsets.size() == 1) {
         reportCommitFailure(e);
@@ -198,6 +290,16 @@ final class GroupConsumeLoop {
       }
     }
     uncommittedOffsets.clear();
+  }
+
+  /** Keeps a partition that was lost and then regained from returning to an older offset. */
+  private void dropOvertakenOffsets(String group) throws InterruptedException {
+    for (PartitionProgress progress : assignedProgress(group)) {
+      long committed = Objects.requireNonNullElse(progress.committed(), 0L);
+      uncommittedOffsets.computeIfPresent(
+          new TopicPartition(request.topic(), progress.partition()),
+          (_, offset) -> offset > committed ? offset : null);
+    }
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.ottla.cli.consume;
 
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Retrier;
 import io.ottla.client.OttlaException;
 import io.ottla.client.consumer.JsonEvent;
 import io.ottla.client.consumer.OttlaReader;

@@ -21,7 +21,7 @@ record DeploymentDescription(
     String json) {
   static DeploymentDescription of(Fields fields) {
     return new DeploymentDescription(
-        fields.objects("nodes", NodeDescription::of),
+        fields.require("nodes").objects("nodes", NodeDescription::of),
         fields.objects("moves", BrokerReassignment::of),
         fields.objects("waiting", WaitingMove::of),
         fields.objects("nodes").stream()

@@ -43,6 +43,7 @@ final class NodeAdmin {
    */
   List<NodeDescription> replaceNode(int node, @Nullable String peer) {
     return send(Request.post("node", Integer.toString(node), "replace").field("peer", peer))
+        .require("nodes")
         .objects("nodes", NodeDescription::of);
   }
 
@@ -111,10 +112,11 @@ final class NodeAdmin {
    */
   List<NodeDescription> removeNode(int node) {
     return send(Request.delete("node", Integer.toString(node)))
+        .require("nodes")
         .objects("nodes", NodeDescription::of);
   }
 
   private Fields send(Request request) {
-    return Fields.of(transport.send(request.timeout(TIMEOUT)).orThrow());
+    return transport.call(request.timeout(TIMEOUT), Fields::of);
   }
 }

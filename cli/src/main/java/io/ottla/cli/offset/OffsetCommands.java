@@ -16,6 +16,7 @@ import io.ottla.client.admin.PartitionDescription;
 import io.ottla.client.admin.PartitionProgress;
 import io.ottla.client.admin.TopicDescription;
 import io.ottla.client.consumer.OttlaReader;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -263,7 +264,7 @@ public final class OffsetCommands {
                 .forEach(p -> targetOffsets.put(p.partition(), p.lastStableOffset()));
         default -> {
           long timestampMs = Long.parseLong(target.position);
-          try (OttlaReader reader = new OttlaReader(server())) {
+          try (OttlaReader reader = new OttlaReader(server(), Duration.ZERO)) {
             TimeLookup timeLookup =
                 new TimeLookup(reader, description.cluster(), description.name());
             for (PartitionDescription partition : description.partitionDetails()) {

@@ -5,11 +5,13 @@ import io.ottla.cli.produce.InputParser.InvalidLineException;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
+import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.QuantityConverter;
+import io.ottla.cli.terminal.Retrier;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.cli.terminal.TraceVariables;
@@ -30,6 +32,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -189,7 +192,7 @@ public final class ProduceCommand extends ServerCommand {
   }
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException {
     if (skip < 0) {
       throw CommandFailure.usage("--skip must not be negative");
     }
@@ -202,6 +205,7 @@ public final class ProduceCommand extends ServerCommand {
             .cluster(cluster.name())
             .compression(compression)
             .enableIdempotence(!noIdempotence)
+            .onWarning(printRetries(console()))
             .build();
     boolean fromFile = !readsStandardInput();
     long startedNanos = System.nanoTime();
@@ -221,6 +225,17 @@ public final class ProduceCommand extends ServerCommand {
         return reportResult(lines, tracker, inputFailure, System.nanoTime() - startedNanos);
       }
     }
+  }
+
+  /**
+   * Prints a producer's warnings, except those of failed sends, which the command reports itself.
+   */
+  static BiConsumer<String, @Nullable Throwable> printRetries(Console console) {
+    return (message, failure) -> {
+      if (failure == null) {
+        console.printMessage("ottla: " + message);
+      }
+    };
   }
 
   private ProducerRecord createTemplate() {
@@ -251,8 +266,11 @@ public final class ProduceCommand extends ServerCommand {
    * Returns the topic's partition count. Fails fast if the topic or the requested partition does
    * not exist, instead of leaving it to the producer to report that later.
    */
-  private int fetchPartitionCount(OttlaAdmin admin) {
-    int partitionCount = admin.describeTopic(cluster.name(), topic).partitions();
+  private int fetchPartitionCount(OttlaAdmin admin) throws InterruptedException {
+    int partitionCount =
+        Retrier.withDefaultTimeout(console())
+            .callFirst(() -> admin.describeTopic(cluster.name(), topic))
+            .partitions();
     if (partition != null && (partition < 0 || partition >= partitionCount)) {
       throw CommandFailure.usage(
           "topic " + topic + " has only partitions 0 to " + (partitionCount - 1));

@@ -103,7 +103,11 @@ public final class TransactionPublish extends ServerCommand {
   }
 
   private boolean commit(List<ProducerRecord> records) {
-    ProducerConfig config = ProducerConfig.builder(server()).cluster(cluster.name()).build();
+    ProducerConfig config =
+        ProducerConfig.builder(server())
+            .cluster(cluster.name())
+            .onWarning(ProduceCommand.printRetries(console()))
+            .build();
     var producer = new OttlaProducer(config);
     try (producer) {
       return producer.sendTransaction(records, idempotencyKey, TraceVariables.contextOf(console()));

@@ -18,7 +18,7 @@ public final class ExitCode {
   /** The requested resource does not exist. */
   public static final int NOT_FOUND = 3;
 
-  /** The server did not respond. */
+  /** The server did not respond, or a gateway responded in its place. */
   public static final int UNREACHABLE = 4;
 
   /** Some produced events or consumed offsets were not committed. */
@@ -35,19 +35,17 @@ public final class ExitCode {
     descriptions.put(" 1", "the request failed; for status, the server is not ready");
     descriptions.put(" 2", "usage error; nothing was sent");
     descriptions.put(" 3", "not found");
-    descriptions.put(" 4", "no response from the server");
+    descriptions.put(" 4", "no response from the server, or only a gateway's");
     descriptions.put(" 5", "some events or consumed offsets were not committed");
     return descriptions;
   }
 
   /** Maps a client exception to an exit code. */
   public static int of(OttlaException failure) {
-    if (failure.status() == HTTP_NOT_FOUND) {
-      return NOT_FOUND;
-    }
     return switch (failure.code()) {
       case "no_response", "tls_failed" -> UNREACHABLE;
-      default -> FAILED;
+      case "bad_response" -> failure.retriable() ? UNREACHABLE : FAILED;
+      default -> failure.status() == HTTP_NOT_FOUND ? NOT_FOUND : FAILED;
     };
   }
 }

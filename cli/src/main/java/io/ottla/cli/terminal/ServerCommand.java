@@ -1,6 +1,10 @@
 package io.ottla.cli.terminal;
 
 import io.ottla.client.ServerAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
@@ -27,6 +31,16 @@ public abstract class ServerCommand extends ConsoleCommand {
         "To authenticate, set OTTLA_TOKEN, or put NAME:PASSWORD@ before the host in OTTLA_URL."
       })
   private @Nullable String url;
+
+  @Option(
+      names = "--access-token-file",
+      order = CONNECTION_ORDER,
+      paramLabel = "FILE",
+      description = {
+        "File with the token. It is read again whenever the server rejects the token.",
+        "Default: OTTLA_ACCESS_TOKEN_FILE."
+      })
+  private @Nullable Path tokenFile;
 
   @Option(
       names = "--cacert",
@@ -69,14 +83,36 @@ public abstract class ServerCommand extends ConsoleCommand {
     }
     String effectiveUrl = url != null ? url : console().env("OTTLA_URL");
     try {
-      return ServerAddress.of(effectiveUrl == null ? DEFAULT_URL : effectiveUrl)
-          .withToken(console().env("OTTLA_TOKEN"))
+      return withToken(ServerAddress.of(effectiveUrl == null ? DEFAULT_URL : effectiveUrl))
+          .withProduct("ottla-cli")
           .withCertificates(resolvePath(caCertificates, "OTTLA_CACERT"))
           .withClientCertificate(
               resolvePath(clientCertificate, "OTTLA_CERT"),
               resolvePath(clientKey, "OTTLA_CERT_KEY"));
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(e.getMessage());
+    }
+  }
+
+  private ServerAddress withToken(ServerAddress address) {
+    Path file = resolvePath(tokenFile, "OTTLA_ACCESS_TOKEN_FILE");
+    String token = console().env("OTTLA_TOKEN");
+    if (file == null) {
+      return address.withToken(token);
+    }
+    if (tokenFile == null && token != null) {
+      throw CommandFailure.usage("OTTLA_TOKEN and OTTLA_ACCESS_TOKEN_FILE are mutually exclusive");
+    }
+    return address.withTokenSupplier(() -> readToken(file));
+  }
+
+  private static String readToken(Path file) {
+    try {
+      return Files.readString(file).strip();
+    } catch (NoSuchFileException e) {
+      throw new UncheckedIOException("file not found: " + file, e);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot read " + file + ": " + e, e);
     }
   }
 

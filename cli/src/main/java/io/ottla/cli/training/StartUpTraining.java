@@ -114,8 +114,10 @@ public final class StartUpTraining {
             case "/group" -> GROUPS;
             case "/offset" -> OFFSETS;
             case "/events" -> EVENTS;
-            case "/health/live", "/health/ready" -> "{\"status\":\"ready\"}";
-            default -> "{\"code\":\"topic_not_found\",\"detail\":\"there is none\"}";
+            case "/health/live" -> "{\"status\":\"live\"}";
+            case "/health/ready" -> "{\"status\":\"ready\"}";
+            default ->
+                "{\"code\":\"topic_not_found\",\"detail\":\"there is none\",\"retriable\":false}";
           };
       byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
       exchange.sendResponseHeaders(path.equals("/topic/unknown") ? 404 : 200, bytes.length);

@@ -138,8 +138,7 @@ class MachinesIT {
           .ignoreExceptions()
           .until(
               () ->
-                  findFollowerUrl(
-                      Fields.of(transport.send(Request.get("node")).orThrow()).objects("nodes")),
+                  findFollowerUrl(transport.call(Request.get("node"), Fields::of).objects("nodes")),
               Optional::isPresent)
           .orElseThrow();
     }

@@ -41,7 +41,7 @@ class StallReporterTest {
       server.stub(
           "GET /health/ready",
           503,
-          "{\"code\":\"not_ready\",\"reasons\":[\"group 1 has no leader\"]}");
+          "{\"code\":\"not_ready\",\"retriable\":true,\"reasons\":[\"group 1 has no leader\"]}");
       deliveries.onSend();
 
       try (StallReporter _ = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL)) {

@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Error codes are stable, so programs can match on them. In addition to the server's codes, the
  * client uses {@code no_response} (the connection failed or the request timed out), {@code
- * tls_failed}, {@code certificates_unusable}, {@code bad_response} (malformed response), {@code
- * class_missing}, {@code interrupted}, {@code delivery_timeout}, {@code buffer_full}, {@code
- * record_too_large}, {@code invalid_record}, {@code producer_failed}, {@code worker_failed}, {@code
- * source_failed}, {@code closed} and {@code wakeup}.
+ * bad_response} (the response is malformed, or comes from a gateway or proxy), {@code tls_failed},
+ * {@code certificates_unusable}, {@code token_failed}, {@code class_missing}, {@code interrupted},
+ * {@code delivery_timeout}, {@code buffer_full}, {@code record_too_large}, {@code invalid_record},
+ * {@code producer_failed}, {@code worker_failed}, {@code source_failed}, {@code closed} and {@code
+ * wakeup}.
  */
 @Stable
 public final class OttlaException extends RuntimeException {
@@ -33,7 +34,7 @@ public final class OttlaException extends RuntimeException {
   private OttlaException(int status, Map<String, Object> problem, @Nullable Throwable cause) {
     super(messageOf(status, problem), cause);
     this.status = status;
-    this.code = problem.get("code") instanceof String problemCode ? problemCode : "http_" + status;
+    this.code = problem.get("code") instanceof String problemCode ? problemCode : "bad_response";
     this.problem = new LinkedHashMap<>(problem);
   }
 
@@ -117,11 +118,11 @@ public final class OttlaException extends RuntimeException {
   /**
    * Returns whether retrying the call may succeed.
    *
-   * @return the server's {@code retriable} flag if present; otherwise true if the response is
-   *     missing or unreadable, or its status is 500 or higher
+   * @return the server's {@code retriable} flag; also true if the response is missing or
+   *     unreadable, or comes from a gateway and is no {@code 413}
    */
   public boolean retriable() {
-    return problem.get("retriable") instanceof Boolean retriable ? retriable : status >= 500;
+    return Boolean.TRUE.equals(problem.get("retriable"));
   }
 
   /**
@@ -132,7 +133,10 @@ public final class OttlaException extends RuntimeException {
     return !Boolean.FALSE.equals(problem.get("may_be_appended"));
   }
 
-  /** {@return the fields of the problem document, as maps, lists, strings, numbers and booleans} */
+  /**
+   * {@return the fields of the problem document, as maps, lists, strings, numbers and booleans} If
+   * the response asks for a delay with {@code Retry-After}, {@code retry_after_ms} has it.
+   */
   public Map<String, Object> attributes() {
     return Collections.unmodifiableMap(problem);
   }

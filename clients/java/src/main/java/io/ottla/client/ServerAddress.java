@@ -5,9 +5,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A server's URLs and the credentials for connecting to it. Immutable. */
@@ -24,32 +24,34 @@ public final class ServerAddress {
 
   private static final Pattern PRINTABLE_ASCII = Pattern.compile("[ -~]*");
 
-  private final URI url;
+  private final List<URI> urls;
   private final @Nullable String token;
+  private final @Nullable Supplier<String> tokenSupplier;
   private final @Nullable Path certificates;
   private final @Nullable Path clientCertificate;
   private final @Nullable Path clientKey;
-  private final List<URI> otherUrls;
+  private final String product;
 
   private ServerAddress(
-      URI url,
+      List<URI> urls,
       @Nullable String token,
+      @Nullable Supplier<String> tokenSupplier,
       @Nullable Path certificates,
       @Nullable Path clientCertificate,
       @Nullable Path clientKey,
-      List<URI> otherUrls) {
-    validate(url);
-    otherUrls.forEach(ServerAddress::validate);
+      String product) {
+    urls.forEach(ServerAddress::validate);
     if (token != null && !PRINTABLE_ASCII.matcher(token).matches()) {
       throw new IllegalArgumentException(
           "the token contains a line break, or another character that is not printable ASCII");
     }
-    this.url = url;
+    this.urls = urls;
     this.token = token;
+    this.tokenSupplier = tokenSupplier;
     this.certificates = certificates;
     this.clientCertificate = clientCertificate;
     this.clientKey = clientKey;
-    this.otherUrls = List.copyOf(otherUrls);
+    this.product = product;
   }
 
   private static void validate(URI url) {
@@ -83,7 +85,7 @@ public final class ServerAddress {
     try {
       List<URI> uris =
           Arrays.stream(urls.split(",", -1)).map(String::strip).map(URI::create).toList();
-      return new ServerAddress(uris.get(0), null, null, null, null, uris.subList(1, uris.size()));
+      return new ServerAddress(uris, null, null, null, null, null, "ottla-java");
     } catch (IllegalArgumentException e) {
       // The cause is omitted, because it may quote a password.
       throw invalidUrl(urls);
@@ -91,13 +93,29 @@ public final class ServerAddress {
   }
 
   /**
-   * {@return a copy of this address with the given bearer token}
+   * {@return a copy of this address with the given bearer token, and without a token supplier}
    *
    * @param token the token; null for none
    * @throws IllegalArgumentException if the token is not printable ASCII
    */
   public ServerAddress withToken(@Nullable String token) {
-    return new ServerAddress(url, token, certificates, clientCertificate, clientKey, otherUrls);
+    return new ServerAddress(
+        urls, token, null, certificates, clientCertificate, clientKey, product);
+  }
+
+  /**
+   * Returns a copy of this address whose bearer tokens come from a function, for tokens that
+   * expire. Each client calls it before its first request, and again after the server has rejected
+   * the token. If it throws, or takes more than 30 s, the request fails with the retriable code
+   * {@code token_failed}.
+   *
+   * @param supplier returns a token of printable ASCII; called on the clients' threads
+   * @return the new address, which has no fixed token
+   */
+  public ServerAddress withTokenSupplier(Supplier<String> supplier) {
+    Objects.requireNonNull(supplier, "supplier");
+    return new ServerAddress(
+        urls, null, supplier, certificates, clientCertificate, clientKey, product);
   }
 
   /**
@@ -106,7 +124,8 @@ public final class ServerAddress {
    * @param certificates a PEM file; null for none
    */
   public ServerAddress withCertificates(@Nullable Path certificates) {
-    return new ServerAddress(url, token, certificates, clientCertificate, clientKey, otherUrls);
+    return new ServerAddress(
+        urls, token, tokenSupplier, certificates, clientCertificate, clientKey, product);
   }
 
   /**
@@ -118,7 +137,24 @@ public final class ServerAddress {
    * @return the new address
    */
   public ServerAddress withClientCertificate(@Nullable Path certificate, @Nullable Path key) {
-    return new ServerAddress(url, token, certificates, certificate, key, otherUrls);
+    return new ServerAddress(urls, token, tokenSupplier, certificates, certificate, key, product);
+  }
+
+  /**
+   * {@return a copy of this address for a program of Ottla that is built on this library}
+   *
+   * @param name its name in the {@code User-Agent} header
+   */
+  @Internal
+  public ServerAddress withProduct(String name) {
+    return new ServerAddress(
+        urls, token, tokenSupplier, certificates, clientCertificate, clientKey, name);
+  }
+
+  /** {@return the name in the {@code User-Agent} header} */
+  @Internal
+  public String product() {
+    return product;
   }
 
   /**
@@ -126,12 +162,17 @@ public final class ServerAddress {
    * https://ada:secret@host}) is sent as Basic authentication.
    */
   public URI url() {
-    return url;
+    return urls.get(0);
   }
 
   /** {@return the bearer token; null for none} */
   public @Nullable String token() {
     return token;
+  }
+
+  /** {@return the function that supplies bearer tokens; null for none} */
+  public @Nullable Supplier<String> tokenSupplier() {
+    return tokenSupplier;
   }
 
   /**
@@ -160,30 +201,30 @@ public final class ServerAddress {
    * client fails over to the next one if a node does not respond.
    */
   public List<URI> otherUrls() {
-    return otherUrls;
+    return urls.subList(1, urls.size());
   }
 
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof ServerAddress that
-        && url.equals(that.url)
+        && urls.equals(that.urls)
         && Objects.equals(token, that.token)
+        && Objects.equals(tokenSupplier, that.tokenSupplier)
         && Objects.equals(certificates, that.certificates)
         && Objects.equals(clientCertificate, that.clientCertificate)
         && Objects.equals(clientKey, that.clientKey)
-        && otherUrls.equals(that.otherUrls);
+        && product.equals(that.product);
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(url, token, certificates, clientCertificate, clientKey, otherUrls);
+    return Objects.hash(
+        urls, token, tokenSupplier, certificates, clientCertificate, clientKey, product);
   }
 
   /** {@return the comma-separated URLs, without user names and passwords} */
   @Override
   public String toString() {
-    return Stream.concat(Stream.of(url), otherUrls.stream())
-        .map(ServerAddress::withoutCredentials)
-        .collect(Collectors.joining(","));
+    return urls.stream().map(ServerAddress::withoutCredentials).collect(Collectors.joining(","));
   }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ForkedJvmTest {
   @TempDir private Path directory;
   @AutoClose private FakeServer server;
+  private Map<String, String> environment = Map.of();
 
   @BeforeEach
   void start() throws IOException {
@@ -71,6 +73,7 @@ class ForkedJvmTest {
     Path outputFile = directory.resolve("printed");
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().remove("JAVA_TOOL_OPTIONS");
+    builder.environment().putAll(environment);
     Process process = builder.redirectErrorStream(true).redirectOutput(outputFile.toFile()).start();
     try {
       assertThat(process.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
@@ -89,7 +92,9 @@ class ForkedJvmTest {
   }
 
   @Test
-  void errorIdentifiesUnreachableProxy() throws Exception {
+  void errorIdentifiesUnreachableProxyAndPropertiesPrecedeVariables() throws Exception {
+    environment =
+        Map.of("http_proxy", "127.0.0.1:3", "https_proxy", "http://ada:secret@127.0.0.1:4");
     List<String> proxyOptions = List.of("-Dhttp.proxyHost=127.0.0.1", "-Dhttp.proxyPort=1");
 
     List<String> output =
@@ -97,11 +102,13 @@ class ForkedJvmTest {
             ListClustersApp.class,
             proxyOptions,
             "http://events.invalid:8080",
-            "http://localhost:2");
+            "http://localhost:2",
+            "https://events.invalid");
 
-    assertThat(output).hasSize(2);
+    assertThat(output).hasSize(3);
     assertThat(output.get(0)).contains("events.invalid:8080 through the proxy 127.0.0.1:1");
     assertThat(output.get(1)).contains("could not connect").doesNotContain("proxy");
+    assertThat(output.get(2)).contains("through the proxy 127.0.0.1:4").doesNotContain("secret");
   }
 
   @Test

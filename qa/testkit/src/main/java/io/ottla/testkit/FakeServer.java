@@ -1,5 +1,6 @@
 package io.ottla.testkit;
 
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.ByteArrayInputStream;
@@ -27,6 +28,7 @@ public final class FakeServer implements AutoCloseable {
   private final HttpServer server;
   private final Map<String, Deque<StubResponse>> responses = new HashMap<>();
   private final List<RecordedRequest> received = new ArrayList<>();
+  private final List<Headers> receivedHeaders = new ArrayList<>();
 
   private FakeServer(HttpServer server) {
     this.server = server;
@@ -94,12 +96,22 @@ public final class FakeServer implements AutoCloseable {
     return received().stream().map(RecordedRequest::request).toList();
   }
 
-  private synchronized StubResponse nextResponse(RecordedRequest request) {
+  /** Returns the values of a header in the requests received so far, in order. */
+  public synchronized List<String> headers(String name) {
+    return receivedHeaders.stream()
+        .flatMap(headers -> headers.getOrDefault(name, List.of()).stream())
+        .toList();
+  }
+
+  private synchronized StubResponse nextResponse(RecordedRequest request, Headers headers) {
+    receivedHeaders.add(headers);
     received.add(request);
     Deque<StubResponse> stubs = responses.get(request.request());
     if (stubs == null) {
       String problem =
-          "{\"code\":\"unexpected\",\"detail\":\"unexpected: " + request.request() + "\"}";
+          "{\"code\":\"unexpected\",\"retriable\":false,\"detail\":\"unexpected: "
+              + request.request()
+              + "\"}";
       return new StubResponse(500, _ -> problem, Map.of());
     }
     return stubs.size() > 1 ? stubs.remove() : stubs.element();
@@ -113,7 +125,7 @@ public final class FakeServer implements AutoCloseable {
           new RecordedRequest(
               exchange.getRequestMethod() + " " + exchange.getRequestURI(),
               new String(body, StandardCharsets.UTF_8));
-      StubResponse response = nextResponse(request);
+      StubResponse response = nextResponse(request, exchange.getRequestHeaders());
       response.headers().forEach(exchange.getResponseHeaders()::set);
       byte[] bytes = response.body().apply(request.body()).getBytes(StandardCharsets.UTF_8);
       exchange.sendResponseHeaders(response.status(), bytes.length == 0 ? -1 : bytes.length);

@@ -25,6 +25,7 @@ final class SettingVariables {
           "OTTLA_COMMAND",
           "OTTLA_URL",
           "OTTLA_TOKEN",
+          "OTTLA_ACCESS_TOKEN_FILE",
           "OTTLA_CACERT",
           "OTTLA_CERT",
           "OTTLA_CERT_KEY",

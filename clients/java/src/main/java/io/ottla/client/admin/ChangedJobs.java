@@ -55,7 +55,7 @@ public record ChangedJobs(
 
   static ChangedJobs of(Fields fields) {
     return new ChangedJobs(
-        fields.objects("jobs", Position::of),
+        fields.require("jobs").objects("jobs", Position::of),
         fields.optionalInstant("due_at"),
         fields.objects("unreadable", UnreadableJobs::of),
         fields.json());

@@ -5,6 +5,7 @@ import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Response;
+import io.ottla.client.wire.Retries;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,16 +19,19 @@ import org.jspecify.annotations.Nullable;
  * Sends administrative requests that refer to one cluster, by default without retries. Thread-safe.
  */
 record ClusterClient(Transport transport, @Nullable String cluster) {
-  private static final Duration QUEUEING_TIMEOUT = Duration.ofMinutes(2);
-
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  Response exchange(Request request) {
-    return transport.send(request.query("cluster", cluster).timeout(TIMEOUT)).orThrow();
+  <T> T call(Request request, Function<Response, T> parser) {
+    return transport.call(request.query("cluster", cluster).timeout(TIMEOUT), parser);
   }
 
   Fields send(Request request) {
-    return Fields.of(exchange(request));
+    return call(request, Fields::of);
+  }
+
+  /** Sends a request whose response has no body. */
+  void delete(Request request) {
+    call(request, Response::requireNoContent);
   }
 
   /**
@@ -40,7 +44,7 @@ record ClusterClient(Transport transport, @Nullable String cluster) {
     List<T> items = new ArrayList<>();
     String cursor = null;
     do {
-      Fields page = send(newRequest.get().query("cursor", cursor));
+      Fields page = send(newRequest.get().query("cursor", cursor)).require(field);
       items.addAll(page.objects(field, parser));
       cursor = page.optionalText("next_cursor");
     } while (cursor != null);
@@ -55,16 +59,18 @@ record ClusterClient(Transport transport, @Nullable String cluster) {
     Request addressed = request.query("cluster", cluster).timeout(TIMEOUT);
     long startNanos = System.nanoTime();
     for (int failures = 1; ; failures++) {
+      long delayNanos;
       try {
-        return Fields.of(transport.send(addressed).orThrow());
+        return transport.call(addressed, Fields::of);
       } catch (OttlaException e) {
         boolean isTemporary = e.retriable() || e.code().equals("too_many_queues");
-        if (!isTemporary || System.nanoTime() - startNanos >= QUEUEING_TIMEOUT.toNanos()) {
+        if (!isTemporary || System.nanoTime() - startNanos >= Retries.DEFAULT_TIMEOUT.toNanos()) {
           throw e;
         }
+        delayNanos = Backoff.DEFAULT.delayNanos(failures, e);
       }
       try {
-        TimeUnit.NANOSECONDS.sleep(Backoff.DEFAULT.delayNanos(failures));
+        TimeUnit.NANOSECONDS.sleep(delayNanos);
       } catch (InterruptedException e) {
         throw Transport.interrupted(e);
       }

@@ -78,6 +78,6 @@ public final class IncomingWebhooks {
    * @param name the name
    */
   public void delete(String name) {
-    client.send(Request.delete("incoming-webhook", name));
+    client.delete(Request.delete("incoming-webhook", name));
   }
 }

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -186,10 +187,10 @@ public final class Jobs {
   }
 
   private Listing<JobDescription> readJobs(Request request) {
-    Response response = client.exchange(request);
+    Response response = client.call(request, Function.identity());
     // The events are parsed separately, to preserve the exact bytes of their values.
     Iterator<JsonEvent> events = JsonEvent.parseAll(response.body()).iterator();
-    Fields page = Fields.of(response);
+    Fields page = Fields.of(response).require("events");
     return new Listing<>(
         page.objects("events", job -> JobDescription.of(events.next(), job)),
         page.optionalText("next_cursor"));

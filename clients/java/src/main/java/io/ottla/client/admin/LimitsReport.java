@@ -48,7 +48,7 @@ public record LimitsReport(List<Limit> limits, List<Integer> unavailableRaftGrou
 
   static LimitsReport of(Fields fields) {
     return new LimitsReport(
-        fields.objects("limits", Limit::of),
+        fields.require("limits").objects("limits", Limit::of),
         fields.integers("unavailable_raft_groups"),
         fields.json());
   }

@@ -75,6 +75,6 @@ public final class Manifests {
   }
 
   private Fields send(Request request) {
-    return Fields.of(transport.send(request.timeout(TIMEOUT)).orThrow());
+    return transport.call(request.timeout(TIMEOUT), Fields::of);
   }
 }

@@ -95,7 +95,7 @@ public final class OttlaAdmin implements AutoCloseable {
    *     letters. Otherwise the request then fails with {@code data_loss_not_allowed}
    */
   public void deleteCluster(String cluster, boolean force) {
-    send(Request.delete("cluster", cluster).query("force", force ? true : null));
+    delete(Request.delete("cluster", cluster).query("force", force ? true : null));
   }
 
   /**
@@ -104,7 +104,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param logDirectory the cluster's directory, relative to the data directory
    */
   public void deleteOfflineCluster(String logDirectory) {
-    send(Request.delete("cluster").query("log_directory", logDirectory));
+    delete(Request.delete("cluster").query("log_directory", logDirectory));
   }
 
   /**
@@ -192,7 +192,7 @@ public final class OttlaAdmin implements AutoCloseable {
    *     request then fails with {@code data_loss_not_allowed}
    */
   public void deleteQueue(@Nullable String cluster, String queue, boolean force) {
-    send(
+    delete(
         Request.delete("queue", queue)
             .query("cluster", cluster)
             .query("force", force ? true : null));
@@ -289,7 +289,7 @@ public final class OttlaAdmin implements AutoCloseable {
    *     letters. Otherwise the request then fails with {@code data_loss_not_allowed}
    */
   public void deleteTopic(@Nullable String cluster, String topic, boolean force) {
-    send(
+    delete(
         Request.delete("topic", topic)
             .query("cluster", cluster)
             .query("force", force ? true : null));
@@ -362,7 +362,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param group the group name
    */
   public void deleteGroup(@Nullable String cluster, String group) {
-    send(Request.delete("group", group).query("cluster", cluster));
+    delete(Request.delete("group", group).query("cluster", cluster));
   }
 
   /**
@@ -381,7 +381,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param transactionalId the producer's {@code transactional.id}
    */
   public void abortTransaction(@Nullable String cluster, String transactionalId) {
-    send(Request.delete("transaction", transactionalId).query("cluster", cluster));
+    delete(Request.delete("transaction", transactionalId).query("cluster", cluster));
   }
 
   /**
@@ -394,7 +394,7 @@ public final class OttlaAdmin implements AutoCloseable {
    */
   public void deleteTransactionalIds(
       @Nullable String cluster, String name, boolean isPrefix, Duration minIdle) {
-    send(
+    delete(
         Request.delete("transactional-id")
             .query("cluster", cluster)
             .query(isPrefix ? "prefix" : "name", name)
@@ -434,7 +434,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param topic the topic name
    */
   public void deleteOffsets(@Nullable String cluster, String group, String topic) {
-    send(
+    delete(
         Request.delete("offset")
             .query("cluster", cluster)
             .query("group", group)
@@ -552,7 +552,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param token the token name or id
    */
   public void revokeToken(String token) {
-    send(Request.delete("token", token));
+    delete(Request.delete("token", token));
   }
 
   /**
@@ -561,18 +561,28 @@ public final class OttlaAdmin implements AutoCloseable {
    * @throws OttlaException if the server does not respond or returns an error
    */
   public void checkLive() {
-    send(Request.get("health", "live"));
+    requireStatus(send(Request.get("health", "live")), "live");
   }
 
   /** {@return whether every Raft group of every cluster has a leader, with the reasons if not} */
   public Readiness readiness() {
-    Response response = transport.send(Request.get("health", "ready").timeout(TIMEOUT));
-    if (response.status() != NOT_READY) {
-      return new Readiness(List.of(), Fields.of(response.orThrow()).texts("warnings"));
+    try {
+      Fields health = send(Request.get("health", "ready"));
+      requireStatus(health, "ready");
+      return new Readiness(List.of(), health.texts("warnings"));
+    } catch (OttlaException e) {
+      if (e.status() != NOT_READY || e.code().equals("bad_response")) {
+        throw e;
+      }
+      List<String> reasons = new Fields(e.attributes()).texts("reasons");
+      return new Readiness(reasons.isEmpty() ? List.of(e.getMessage()) : reasons, List.of());
     }
-    OttlaException problem = response.toException();
-    List<String> reasons = new Fields(problem.attributes()).texts("reasons");
-    return new Readiness(reasons.isEmpty() ? List.of(problem.getMessage()) : reasons, List.of());
+  }
+
+  private static void requireStatus(Fields health, String expected) {
+    if (!expected.equals(health.optionalText("status"))) {
+      throw Response.malformed("The response is not that of Ottla's health check.", null);
+    }
   }
 
   /** {@return the operations on manifests, which are usable until this client is closed} */
@@ -587,7 +597,11 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   private Fields send(Request request) {
-    return Fields.of(transport.send(request.timeout(TIMEOUT)).orThrow());
+    return transport.call(request.timeout(TIMEOUT), Fields::of);
+  }
+
+  private void delete(Request request) {
+    transport.call(request.timeout(TIMEOUT), Response::requireNoContent);
   }
 
   @Override

@@ -123,7 +123,9 @@ final class SchemaImport {
   }
 
   private void setMode(String mode) {
-    target.send(Request.put(target.path("mode")).query("force", true).field("mode", mode));
+    Fields.of(
+            target.send(Request.put(target.path("mode")).query("force", true).field("mode", mode)))
+        .require("mode");
   }
 
   /** Also sends a rule set, so that the server rejects it and it is not lost unnoticed. */
@@ -133,7 +135,7 @@ final class SchemaImport {
       request.field(name, version.members().get(name));
     }
     try {
-      target.send(Schema.of(version).addTo(request));
+      Fields.of(target.send(Schema.of(version).addTo(request))).require("id");
     } catch (OttlaException e) {
       throw OttlaException.of(
           e.code(),
@@ -148,7 +150,7 @@ final class SchemaImport {
       target.delete(key.subject(), key.number(), false);
     } catch (OttlaException e) {
       // An earlier import may have deleted it already.
-      if (e.status() != NOT_FOUND) {
+      if (e.status() != NOT_FOUND || e.retriable()) {
         throw e;
       }
     }

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,7 +70,9 @@ public final class Schemas {
    */
   public List<String> findIncompatibilities(String subject, Schema schema) {
     Request request = Request.post(path("compatibility", "subjects", subject, "versions"));
-    return Fields.of(send(schema.addTo(request.query("verbose", true)))).texts("messages");
+    return Fields.of(send(schema.addTo(request.query("verbose", true))))
+        .require("messages")
+        .texts("messages");
   }
 
   /** {@return the latest version of each subject} */
@@ -116,7 +119,8 @@ public final class Schemas {
    * @param level a level such as {@code BACKWARD}
    */
   public void setCompatibility(@Nullable String subject, String level) {
-    send(Request.put(configPath(subject)).field("compatibility", level));
+    Fields.of(send(Request.put(configPath(subject)).field("compatibility", level)))
+        .require("compatibility");
   }
 
   /**
@@ -132,7 +136,10 @@ public final class Schemas {
         version == null
             ? path("subjects", subject)
             : path("subjects", subject, "versions", version.toString());
-    send(Request.delete(path).query("permanent", permanent));
+    Object deleted = send(Request.delete(path).query("permanent", permanent)).parse();
+    if (!(deleted instanceof Long || deleted instanceof List)) {
+      throw Response.malformed("The response does not list the deleted versions.", null);
+    }
   }
 
   /**
@@ -155,6 +162,7 @@ public final class Schemas {
    */
   public List<Rejection> rejections(String topic) {
     return Fields.of(send(Request.get("topic", topic, "rejections").query("cluster", cluster)))
+        .require("rejections")
         .objects("rejections", Rejection::of);
   }
 
@@ -169,6 +177,6 @@ public final class Schemas {
   }
 
   Response send(Request request) {
-    return transport.send(request.timeout(ClusterClient.TIMEOUT)).orThrow();
+    return transport.call(request.timeout(ClusterClient.TIMEOUT), Function.identity());
   }
 }

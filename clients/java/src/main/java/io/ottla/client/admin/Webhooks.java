@@ -46,7 +46,8 @@ public final class Webhooks {
   public Listing<WebhookDescription> list(Settings conditions, int limit, @Nullable String cursor) {
     Fields page = page(Request.get("webhook"), conditions, limit, cursor);
     return new Listing<>(
-        page.objects("webhooks", WebhookDescription::of), page.optionalText("next_cursor"));
+        page.require("webhooks").objects("webhooks", WebhookDescription::of),
+        page.optionalText("next_cursor"));
   }
 
   /**
@@ -77,7 +78,7 @@ public final class Webhooks {
    *     the request then fails with {@code data_loss_not_allowed}
    */
   public void delete(String name, boolean force) {
-    client.send(Request.delete("webhook", name).query("force", force ? true : null));
+    client.delete(Request.delete("webhook", name).query("force", force ? true : null));
   }
 
   /**
@@ -93,7 +94,8 @@ public final class Webhooks {
       String name, Settings conditions, int limit, @Nullable String cursor) {
     Fields page = page(Request.get("webhook", name, "attempts"), conditions, limit, cursor);
     return new Listing<>(
-        page.objects("attempts", DeliveryAttempt::of), page.optionalText("next_cursor"));
+        page.require("attempts").objects("attempts", DeliveryAttempt::of),
+        page.optionalText("next_cursor"));
   }
 
   /**

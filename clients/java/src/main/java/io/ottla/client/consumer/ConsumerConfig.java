@@ -3,6 +3,8 @@ package io.ottla.client.consumer;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.Stable;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The configuration of an {@link OttlaConsumer}. Immutable. */
@@ -17,6 +19,7 @@ public final class ConsumerConfig {
   final boolean autoCommit;
   final String autoOffsetReset;
   final Duration sessionTimeout;
+  final Duration heartbeatInterval;
   final Duration maxPollInterval;
   final int maxPollRecords;
 
@@ -30,6 +33,8 @@ public final class ConsumerConfig {
     autoCommit = builder.autoCommit;
     autoOffsetReset = builder.autoOffsetReset;
     sessionTimeout = builder.sessionTimeout;
+    heartbeatInterval =
+        Collections.min(List.of(sessionTimeout.dividedBy(3), builder.heartbeatInterval));
     maxPollInterval = builder.maxPollInterval;
     maxPollRecords = builder.maxPollRecords;
     checkRange(
@@ -74,12 +79,19 @@ public final class ConsumerConfig {
     private boolean raw;
     private boolean autoCommit = true;
     private String autoOffsetReset = "earliest";
-    private Duration sessionTimeout = Duration.ofSeconds(45);
+    private Duration sessionTimeout = GroupSession.DEFAULT_TIMEOUT;
+    private Duration heartbeatInterval = GroupSession.MAX_HEARTBEAT_INTERVAL;
     private Duration maxPollInterval = Duration.ofMinutes(5);
     private int maxPollRecords = 500;
 
     private Builder(ServerAddress server) {
       this.server = server;
+    }
+
+    /** Lets a test send heartbeats more often, without a short session. */
+    Builder heartbeatInterval(Duration interval) {
+      heartbeatInterval = interval;
+      return this;
     }
 
     /**

@@ -17,7 +17,7 @@ import tools.jackson.core.JsonToken;
 
 /**
  * A record read from a topic. Immutable, provided that its arrays are not modified. Records with
- * the same content are equal.
+ * the same content are equal, whatever their cursors.
  */
 @Stable
 public final class ConsumerRecord {
@@ -32,6 +32,7 @@ public final class ConsumerRecord {
   private final @Nullable Integer schemaId;
   private final @Nullable String decodeError;
   private final @Nullable Integer keySchemaId;
+  private final @Nullable String cursor;
 
   private ConsumerRecord(Builder builder) {
     topic = builder.topic;
@@ -45,6 +46,7 @@ public final class ConsumerRecord {
     schemaId = builder.schemaId;
     decodeError = builder.decodeError;
     keySchemaId = builder.keySchemaId;
+    cursor = builder.cursor;
   }
 
   /**
@@ -184,6 +186,14 @@ public final class ConsumerRecord {
     return keySchemaId;
   }
 
+  /**
+   * {@return the opaque position after this record, at which {@link OttlaReader#readTopic} can
+   * continue; null unless that method has read the record}
+   */
+  public @Nullable String cursor() {
+    return cursor;
+  }
+
   @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof ConsumerRecord that
@@ -242,6 +252,7 @@ public final class ConsumerRecord {
     private @Nullable Integer schemaId;
     private @Nullable String decodeError;
     private @Nullable Integer keySchemaId;
+    private @Nullable String cursor;
 
     private Builder(String topic, int partition, long offset) {
       this.topic = Objects.requireNonNull(topic, "topic");
@@ -334,6 +345,17 @@ public final class ConsumerRecord {
      */
     public Builder keySchemaId(@Nullable Integer keySchemaId) {
       this.keySchemaId = keySchemaId;
+      return this;
+    }
+
+    /**
+     * Sets the position after the record.
+     *
+     * @param cursor null by default
+     * @return this builder
+     */
+    public Builder cursor(@Nullable String cursor) {
+      this.cursor = cursor;
       return this;
     }
 

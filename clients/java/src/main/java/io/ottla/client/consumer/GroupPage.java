@@ -1,9 +1,7 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.Experimental;
-import io.ottla.client.TopicPartition;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The result of polling as a member of a consumer group. Immutable.
@@ -11,7 +9,7 @@ import java.util.Set;
  * @param events see {@link Page#events}
  * @param consumerId the member's consumer id
  * @param cursor the cursor for the next poll
- * @param owned the partitions for which the member may commit offsets
+ * @param membership the member's partitions
  * @param filterErrors see {@link Page#filterErrors}
  * @param scanLimitReached see {@link Page#scanLimitReached}
  */
@@ -20,7 +18,7 @@ public record GroupPage(
     List<JsonEvent> events,
     long consumerId,
     String cursor,
-    Set<TopicPartition> owned,
+    Membership membership,
     long filterErrors,
     boolean scanLimitReached)
     implements Page {}

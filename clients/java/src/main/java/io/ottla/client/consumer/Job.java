@@ -3,8 +3,12 @@ package io.ottla.client.consumer;
 import io.ottla.client.OttlaException;
 import io.ottla.client.Stable;
 import io.ottla.client.producer.ProducerRecord;
+import io.ottla.client.wire.Json;
+import java.io.ByteArrayOutputStream;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 
 /** An event that a queue has leased to an {@link OttlaWorker}. Thread-safe. */
 @Stable
@@ -12,13 +16,92 @@ public final class Job {
   private final ConsumerRecord event;
   private final byte[] json;
   private final int delivery;
-  private final Lease lease;
+  private final Claim lease;
 
-  Job(JsonEvent event, int delivery, Lease lease) {
+  /** The lease as a handler sees it; see the methods of {@link Job}. */
+  interface Claim {
+    boolean isLost();
+
+    boolean isTimedOut();
+
+    void onLost(Runnable action);
+
+    void acceptWith(List<ProducerRecord> results);
+  }
+
+  /** The lease of a job that no queue has delivered. */
+  private record LocalClaim(Consumer<List<ProducerRecord>> onResults, AtomicBoolean accepted)
+      implements Claim {
+    @Override
+    public boolean isLost() {
+      return false;
+    }
+
+    @Override
+    public boolean isTimedOut() {
+      return false;
+    }
+
+    @Override
+    public void onLost(Runnable action) {
+      // It is never lost.
+    }
+
+    @Override
+    public void acceptWith(List<ProducerRecord> results) {
+      if (accepted.getAndSet(true)) {
+        throw new IllegalStateException("the job has already been accepted");
+      }
+      onResults.accept(results);
+    }
+  }
+
+  Job(JsonEvent event, int delivery, Claim lease) {
     this.event = event.record();
     this.json = event.json();
     this.delivery = delivery;
     this.lease = lease;
+  }
+
+  /**
+   * Creates a job without a server, to test a handler. Its lease is never lost.
+   *
+   * @param event see {@link ConsumerRecord#builder}
+   * @param delivery the attempt number, starting at 1
+   * @param onResults receives the records that the handler passes to {@link #acceptWith}
+   * @return the job
+   * @throws IllegalArgumentException if the attempt number is less than 1
+   */
+  public static Job of(
+      ConsumerRecord event, int delivery, Consumer<List<ProducerRecord>> onResults) {
+    if (delivery < 1) {
+      throw new IllegalArgumentException("delivery must be at least 1, not " + delivery);
+    }
+    return new Job(
+        new JsonEvent(event, toJson(event, delivery)),
+        delivery,
+        new LocalClaim(onResults, new AtomicBoolean()));
+  }
+
+  /** Returns the fields with which the event would be published, and those that the server adds. */
+  private static byte[] toJson(ConsumerRecord event, int delivery) {
+    byte[] published =
+        new ProducerRecord(
+                event.topic(),
+                event.partition(),
+                event.timestamp(),
+                event.key(),
+                event.value(),
+                event.headers(),
+                null)
+            .toJson();
+    byte[] added =
+        Json.write(Map.of("offset", event.offset(), "uid", event.uid(), "delivery", delivery));
+    var json = new ByteArrayOutputStream();
+    json.write(published, 0, published.length - 1); // without the closing brace
+    json.write(',');
+    json.write(added, 1, added.length - 1);
+    return json.toByteArray();
   }
 
   /** {@return the event} */
@@ -63,8 +146,7 @@ public final class Job {
    */
   public void acceptWith(List<ProducerRecord> results) {
     Map<String, String> trace = event.traceContext();
-    lease.acceptWith(
-        results.stream().map(result -> result.withTraceContext(trace).toJson()).toList());
+    lease.acceptWith(results.stream().map(result -> result.withTraceContext(trace)).toList());
   }
 
   /**

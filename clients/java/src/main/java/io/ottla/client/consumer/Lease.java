@@ -1,7 +1,9 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.OttlaException;
+import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Retries;
 import io.ottla.client.wire.Transactions;
 import java.time.Duration;
 import java.util.List;
@@ -16,9 +18,7 @@ import java.util.function.LongConsumer;
  * The lease on one event. It is lost only if the server says so, or at the time limit, so it can
  * outlast an outage. Thread-safe.
  */
-final class Lease {
-  private static final Duration TRANSACTION_TIMEOUT = Duration.ofMinutes(2);
-
+final class Lease implements Job.Claim {
   private final QueueClient queue;
   private final String token;
   private final String label;
@@ -48,11 +48,13 @@ final class Lease {
     return label;
   }
 
-  boolean isLost() {
+  @Override
+  public boolean isLost() {
     return lost.isDone();
   }
 
-  void onLost(Runnable action) {
+  @Override
+  public void onLost(Runnable action) {
     var unused =
         lost.thenRun(action)
             .exceptionally(
@@ -73,7 +75,8 @@ final class Lease {
     timeLimitListener = listener;
   }
 
-  boolean isTimedOut() {
+  @Override
+  public boolean isTimedOut() {
     return timedOut;
   }
 
@@ -87,7 +90,9 @@ final class Lease {
     return accepted;
   }
 
-  void acceptWith(List<byte[]> events) {
+  @Override
+  public void acceptWith(List<ProducerRecord> results) {
+    List<byte[]> events = results.stream().map(ProducerRecord::toJson).toList();
     if (accepted) {
       throw new IllegalStateException("the job has already been accepted");
     }
@@ -99,7 +104,7 @@ final class Lease {
             queue.cluster(), Map.of("queue", queue.name(), "accept", token), events);
     accepting = true;
     try {
-      Transactions.commit(queue.transport(), request, TRANSACTION_TIMEOUT);
+      Transactions.commit(queue.transport(), request, Retries.DEFAULT_TIMEOUT, queue::warn);
       accepted = true;
     } finally {
       accepting = false;

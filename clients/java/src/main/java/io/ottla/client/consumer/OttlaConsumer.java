@@ -8,6 +8,8 @@ import io.ottla.client.TopicPartition;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Retries;
+import io.ottla.client.wire.Transport;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
@@ -16,7 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * once: a partition's next owner resumes from the committed offset. A partition is reassigned only
  * during a poll or when its owner's session expires. A background thread sends heartbeats between
  * polls.
+ *
+ * <p>{@link #run} calls a handler for each record, commits, and notices lost partitions. With
+ * {@link #poll}, the application does these things itself, as it would with Kafka's consumer.
  *
  * <p>Not thread-safe: concurrent use throws {@link ConcurrentModificationException}. Only {@link
  * #wakeup} may be called from any thread.
@@ -47,14 +54,39 @@ public final class OttlaConsumer implements AutoCloseable {
    */
   private Map<TopicPartition, Long> processed = Map.of();
 
+  /**
+   * The offsets after the records that {@link #run} has handled and not yet committed. Within a
+   * page, the background thread commits them.
+   */
+  private final Map<TopicPartition, Long> handled = new ConcurrentHashMap<>();
+
+  /** The failures since the last successful poll. They and their backoff outlast a call. */
+  private Retries pollRetries = newRetries();
+
+  private long nextPollNanos = System.nanoTime();
   private boolean hasLoggedFilterErrors;
   private boolean lastPollReturnedRecords;
   private List<String> topics = List.of();
-  private Set<TopicPartition> assignment = Set.of();
   private @Nullable GroupMember member;
-  private @Nullable String lastLoggedCode;
   private volatile long lastPollNanos = System.nanoTime();
   private volatile boolean closed;
+
+  /**
+   * Application code that processes one record.
+   *
+   * @param <E> the checked exception that it may throw
+   */
+  @FunctionalInterface
+  public interface RecordHandler<E extends Exception> {
+    /**
+     * Processes the record. Returning normally lets it be committed. The only method of the
+     * consumer that it may call is {@link OttlaConsumer#wakeup}.
+     *
+     * @param record the record
+     * @throws E to stop the consumer, and leave this record uncommitted
+     */
+    void handle(ConsumerRecord record) throws E;
+  }
 
   /**
    * Creates a consumer. Does not connect until the first poll.
@@ -80,6 +112,73 @@ public final class OttlaConsumer implements AutoCloseable {
   }
 
   /**
+   * Calls the handler for each record, on this thread, until {@link #wakeup} is called. Handled
+   * records are committed every few seconds. No handler starts for a partition that this member has
+   * lost, and a revoked one is given up after the running handler. Retriable failures are logged
+   * and retried indefinitely.
+   *
+   * <p>However the call ends, it commits the handled records and closes the consumer, within eight
+   * seconds of the handler's return.
+   *
+   * @param <E> the handler's checked exception
+   * @param handler processes one record at a time
+   * @throws E if the handler throws it
+   * @throws OttlaException on a non-retriable failure or an interrupt
+   * @throws IllegalStateException if auto-commit is disabled
+   */
+  public <E extends Exception> void run(RecordHandler<E> handler) throws E {
+    if (!config.autoCommit) {
+      throw new IllegalStateException("run() commits by itself, so it requires autoCommit(true)");
+    }
+    acquire();
+    try {
+      while (true) {
+        handlePage(pollWithRetries(MAX_POLL_WAIT), handler);
+      }
+    } catch (OttlaException e) {
+      if (!e.code().equals("wakeup")) {
+        throw e;
+      }
+    } finally {
+      try {
+        leave(Retries.STOP_TIMEOUT, leaving -> leaving.commitOwned(Map.copyOf(handled)));
+      } finally {
+        accessLock.unlock();
+      }
+    }
+  }
+
+  /**
+   * Handles and commits a page. If the page ends early, the next poll starts at the committed
+   * offsets, so that no record is skipped in the partitions that this member keeps.
+   */
+  private <E extends Exception> void handlePage(List<ConsumerRecord> page, RecordHandler<E> handler)
+      throws E {
+    if (page.isEmpty()) {
+      return;
+    }
+    GroupMember current = ensureJoined();
+    for (ConsumerRecord record : page) {
+      requestThread.throwIfWokenUp();
+      if (!current.session().isPageValid()) {
+        break;
+      }
+      handler.handle(record);
+      if (Thread.currentThread().isInterrupted()) {
+        // The handler may have reacted by returning without finishing.
+        throw Transport.interrupted(new InterruptedException());
+      }
+      handled.put(record.topicPartition(), record.offset() + 1);
+      lastPollNanos = System.nanoTime();
+    }
+    if (!current.session().isPageValid() || !current.commitCursorIfOwned()) {
+      current.commitOwned(Map.copyOf(handled));
+      current.rewind();
+    }
+    handled.clear();
+  }
+
+  /**
    * Blocks until records are available or the timeout expires. Retriable failures are logged and
    * retried without skipping records.
    *
@@ -97,25 +196,53 @@ public final class OttlaConsumer implements AutoCloseable {
     lastPollReturnedRecords = false;
     List<ConsumerRecord> records = List.of();
     long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
-    int failures = 0;
     do {
-      try {
-        long waitNanos = Math.min(deadlineNanos - System.nanoTime(), MAX_POLL_WAIT.toNanos());
-        GroupPage page = ensureJoined().poll(Duration.ofNanos(Math.max(0, waitNanos)));
-        logFilterErrors(page);
-        records = page.records();
-        lastPollReturnedRecords = !records.isEmpty();
-        records.forEach(record -> positions.put(record.topicPartition(), record.offset() + 1));
-        assignment = page.owned();
-        positions.keySet().retainAll(assignment);
-        failures = 0;
-        lastLoggedCode = null;
-      } catch (OttlaException e) {
-        backOff(e, ++failures, deadlineNanos);
+      if (awaitBackoff(deadlineNanos)) {
+        records = pollOnce(deadlineNanos);
       }
       lastPollNanos = System.nanoTime();
     } while (records.isEmpty() && lastPollNanos - deadlineNanos < 0);
     return records;
+  }
+
+  /**
+   * Waits for the end of the backoff after a failed poll. Returns false if the deadline is earlier.
+   */
+  private boolean awaitBackoff(long deadlineNanos) {
+    long nowNanos = System.nanoTime();
+    long backoffNanos = nextPollNanos - nowNanos;
+    if (backoffNanos <= 0) {
+      return true;
+    }
+    requestThread.pause(Math.min(backoffNanos, deadlineNanos - nowNanos));
+    return backoffNanos <= deadlineNanos - nowNanos;
+  }
+
+  /** Returns no records after a retriable failure. */
+  private List<ConsumerRecord> pollOnce(long deadlineNanos) {
+    // The session is measured from the start of a poll, so most of it must be left at its end.
+    long maxWaitNanos = Math.min(MAX_POLL_WAIT.toNanos(), config.sessionTimeout.toNanos() / 3);
+    long waitNanos = Math.max(0, Math.min(deadlineNanos - System.nanoTime(), maxWaitNanos));
+    try {
+      GroupPage page = ensureJoined().poll(Duration.ofNanos(waitNanos));
+      logFilterErrors(page);
+      List<ConsumerRecord> records = page.records();
+      lastPollReturnedRecords = !records.isEmpty();
+      records.forEach(record -> positions.put(record.topicPartition(), record.offset() + 1));
+      positions.keySet().retainAll(page.membership().owned());
+      pollRetries = newRetries();
+      return records;
+    } catch (OttlaException e) {
+      if (!e.retriable() || e.code().equals("interrupted")) {
+        throw e;
+      }
+      nextPollNanos = System.nanoTime() + pollRetries.onFailure(e);
+      return List.of();
+    }
+  }
+
+  private static Retries newRetries() {
+    return new Retries(Backoff.DEFAULT, message -> LOG.log(Level.WARNING, message));
   }
 
   private void logFilterErrors(GroupPage page) {
@@ -128,54 +255,57 @@ public final class OttlaConsumer implements AutoCloseable {
     }
   }
 
-  /** Waits before the next retry, or rethrows a failure that must not be retried. */
-  private void backOff(OttlaException failure, int failures, long deadlineNanos) {
-    if (!failure.retriable() || failure.code().equals("interrupted")) {
-      throw failure;
-    }
-    if (!failure.code().equals(lastLoggedCode)) {
-      lastLoggedCode = failure.code();
-      LOG.log(
-          Level.WARNING,
-          "request failed, retrying: code={0} reason={1}",
-          failure.code(),
-          failure.getMessage());
-    }
-    requestThread.pause(
-        Math.min(Backoff.DEFAULT.delayNanos(failures), deadlineNanos - System.nanoTime()));
-  }
-
   private GroupMember ensureJoined() {
     if (topics.isEmpty()) {
       throw new IllegalStateException("not subscribed to any topic: call subscribe() first");
     }
     if (member == null) {
-      member = GroupMember.join(config, topics, requestThread);
-      requestThread.scheduleHeartbeats(
-          member.heartbeatRequest(),
-          config.sessionTimeout.dividedBy(3),
-          () -> System.nanoTime() - lastPollNanos <= NANOSECONDS.convert(config.maxPollInterval));
+      GroupMember joined = GroupMember.join(config, topics, requestThread);
+      member = joined;
+      requestThread.repeat(config.heartbeatInterval, transport -> keepAlive(joined, transport));
     }
     return member;
   }
 
   /**
-   * Commits the offsets of all records returned so far. Blocks, and retries for up to 30 s.
+   * Sends a heartbeat unless the application is stuck, and commits what {@link #run} has handled.
+   */
+  private void keepAlive(GroupMember current, Transport transport) {
+    if (closed || System.nanoTime() - lastPollNanos > NANOSECONDS.convert(config.maxPollInterval)) {
+      return;
+    }
+    current.heartbeat(transport);
+    Map<TopicPartition, Long> offsets = Map.copyOf(handled);
+    if (!offsets.isEmpty() && current.session().isPageValid()) {
+      current.commitOnce(transport, offsets);
+      offsets.forEach(handled::remove);
+    }
+  }
+
+  /**
+   * Commits the offsets of all records returned so far. Blocks, and retries for up to two minutes.
    *
    * @throws OttlaException with code {@code not_assigned} if a partition has since been reassigned
    */
   public void commitSync() {
-    runExclusively(() -> sendWithRetries(member == null ? null : member.commitRequest()));
+    runExclusively(
+        () -> {
+          if (member != null) {
+            member.commit(member.commitRequest(), Retries.DEFAULT_TIMEOUT);
+          }
+        });
   }
 
   /**
    * Commits the given offsets, even if they are lower than the committed ones. Blocks, and retries
-   * for up to 30 s.
+   * for up to two minutes.
    *
    * @param offsets the next offset to read, by assigned partition
    */
   public void commitSync(Map<TopicPartition, Long> offsets) {
-    runExclusively(() -> sendWithRetries(ensureJoined().commitRequest(offsets)));
+    runExclusively(
+        () ->
+            ensureJoined().commit(ensureJoined().commitRequest(offsets), Retries.DEFAULT_TIMEOUT));
   }
 
   /**
@@ -197,7 +327,7 @@ public final class OttlaConsumer implements AutoCloseable {
   /**
    * Atomically appends records and commits the offsets of all records returned so far, which gives
    * exactly-once processing. Call it only after a poll that returned records. Blocks, and retries
-   * for up to 30 s.
+   * for up to two minutes.
    *
    * <p>A failure closes the consumer, because a later commit would skip the input. A new consumer
    * resumes after the group's last committed transaction.
@@ -217,48 +347,34 @@ public final class OttlaConsumer implements AutoCloseable {
       if (config.autoCommit || request == null) {
         throw new IllegalStateException("commitWith() requires autoCommit(false) and a poll");
       }
-      sendWithRetries(request);
+      ensureJoined().commit(request, Retries.DEFAULT_TIMEOUT);
     } catch (OttlaException e) {
-      leave(GroupMember.REQUEST_TIMEOUT);
+      leave(Retries.STOP_TIMEOUT, this::autoCommit);
       throw e;
     }
   }
 
-  private void sendWithRetries(@Nullable Request request) {
-    if (request == null) {
-      return;
-    }
-    long deadlineNanos = System.nanoTime() + GroupMember.REQUEST_TIMEOUT.toNanos();
-    for (int failures = 1; ; failures++) {
-      try {
-        requestThread.send(request);
-        return;
-      } catch (OttlaException e) {
-        backOff(e, failures, deadlineNanos);
-        if (System.nanoTime() - deadlineNanos >= 0) {
-          throw e;
-        }
-      }
-    }
-  }
-
-  /** {@return the partitions assigned to this consumer as of the last poll} */
+  /**
+   * {@return the partitions of the last poll that this consumer still owns} A heartbeat can remove
+   * some, and an expired session removes all. A slow application should check this before each
+   * record, and skip those of other partitions, which another member is processing.
+   */
   public Set<TopicPartition> assignment() {
-    return callExclusively(() -> assignment);
+    return callExclusively(() -> member == null ? Set.of() : member.session().owned());
   }
 
   /**
    * Aborts the current or next blocking call, which throws an {@link OttlaException} with code
-   * {@code wakeup}.
+   * {@code wakeup}. {@link #run} returns normally instead, after the running handler.
    */
   public void wakeup() {
     requestThread.wakeup();
   }
 
-  /** Calls {@link #close(Duration)} with a timeout of 30 s. */
+  /** Calls {@link #close(Duration)} with a timeout of eight seconds. */
   @Override
   public void close() {
-    close(GroupMember.REQUEST_TIMEOUT);
+    close(Retries.STOP_TIMEOUT);
   }
 
   /**
@@ -272,11 +388,11 @@ public final class OttlaConsumer implements AutoCloseable {
    */
   public void close(Duration timeout) {
     if (!closed) {
-      runExclusively(() -> leave(timeout));
+      runExclusively(() -> leave(timeout, this::autoCommit));
     }
   }
 
-  private void leave(Duration timeout) {
+  private void leave(Duration timeout, Consumer<GroupMember> lastCommit) {
     closed = true;
     // Clear the flag: a thread interrupted by shutdownNow() must still leave the group.
     boolean interrupted = Thread.interrupted();
@@ -284,11 +400,9 @@ public final class OttlaConsumer implements AutoCloseable {
     try (requestThread) {
       if (member != null) {
         try {
-          if (config.autoCommit) {
-            commitOwnedPartitions(member);
-          }
+          lastCommit.accept(member);
         } finally {
-          requestThread.send(member.leaveRequest());
+          member.leave();
         }
       }
     } catch (OttlaException e) {
@@ -303,18 +417,14 @@ public final class OttlaConsumer implements AutoCloseable {
     }
   }
 
-  private void commitOwnedPartitions(GroupMember leavingMember) {
-    if (lastPollReturnedRecords) {
-      sendWithRetries(leavingMember.commitRequest(leavingMember.committable(processed)));
+  private void autoCommit(GroupMember leaving) {
+    if (!config.autoCommit) {
       return;
     }
-    try {
-      sendWithRetries(leavingMember.commitRequest());
-    } catch (OttlaException e) {
-      if (!e.code().equals("not_assigned")) {
-        throw e;
-      }
-      sendWithRetries(leavingMember.commitRequest(leavingMember.committable(positions)));
+    if (lastPollReturnedRecords) {
+      leaving.commitOwned(processed);
+    } else if (!leaving.commitCursorIfOwned()) {
+      leaving.commitOwned(positions);
     }
   }
 
@@ -327,17 +437,25 @@ public final class OttlaConsumer implements AutoCloseable {
   }
 
   private <T> T callExclusively(Supplier<T> action) {
+    acquire();
+    try {
+      return action.get();
+    } finally {
+      accessLock.unlock();
+    }
+  }
+
+  private void acquire() {
+    if (accessLock.isHeldByCurrentThread()) {
+      throw new IllegalStateException("a handler must not call the consumer, except for wakeup()");
+    }
     if (!accessLock.tryLock()) {
       throw new ConcurrentModificationException(
           "The consumer is not safe for multi-threaded access.");
     }
-    try {
-      if (closed) {
-        throw OttlaException.of("closed", "The consumer is closed.");
-      }
-      return action.get();
-    } finally {
+    if (closed) {
       accessLock.unlock();
+      throw OttlaException.of("closed", "The consumer is closed.");
     }
   }
 }

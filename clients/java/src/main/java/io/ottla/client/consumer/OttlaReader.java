@@ -6,8 +6,10 @@ import io.ottla.client.ServerAddress;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Response;
+import io.ottla.client.wire.Retries;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,25 +17,43 @@ import org.jspecify.annotations.Nullable;
  * server-side state. Tools that need the raw JSON of events can also use it to poll a group;
  * applications should use {@link OttlaConsumer}. Thread-safe.
  *
- * <p>Each call sends one request and does not retry. An empty response that did not come from the
- * partition leader fails with the retriable error {@code no_leader}.
+ * <p>Retriable failures are logged and retried until the call's deadline, to which a read adds its
+ * {@code maxWait}. An interrupt ends a call. An empty response that did not come from the partition
+ * leader counts as the retriable error {@code no_leader}.
  */
 @Experimental
 public final class OttlaReader implements AutoCloseable {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final System.Logger LOG = System.getLogger(OttlaReader.class.getName());
 
   /** Longer cursors are sent in the body, because they may exceed the URL length limit. */
   private static final int MAX_QUERY_CURSOR_LENGTH = 2_000;
 
   private final Transport transport;
+  private final Duration timeout;
+
+  /**
+   * Creates a reader whose calls have a deadline of two minutes. Does not connect until the first
+   * call.
+   *
+   * @param server the server address and credentials
+   */
+  public OttlaReader(ServerAddress server) {
+    this(server, Retries.DEFAULT_TIMEOUT);
+  }
 
   /**
    * Creates a reader. Does not connect until the first call.
    *
    * @param server the server address and credentials
+   * @param timeout the deadline of each call; zero for a single attempt of up to 30 s
+   * @throws IllegalArgumentException if the timeout is negative
    */
-  public OttlaReader(ServerAddress server) {
+  public OttlaReader(ServerAddress server, Duration timeout) {
+    if (timeout.isNegative()) {
+      throw new IllegalArgumentException("timeout is out of range: " + timeout);
+    }
     this.transport = new Transport(server);
+    this.timeout = timeout;
   }
 
   /**
@@ -45,9 +65,9 @@ public final class OttlaReader implements AutoCloseable {
    * @return the events and the next offset to read
    */
   public PartitionPage read(ReadRequest request, int partition, long offset) {
-    return PageParser.partitionPage(
-        fetch(
-            request, eventsRequest(request).query("partition", partition).query("offset", offset)));
+    return call(
+        eventsRequest(request).query("partition", partition).query("offset", offset),
+        PageParser::partitionPage);
   }
 
   /**
@@ -59,8 +79,9 @@ public final class OttlaReader implements AutoCloseable {
    * @return the events and the next offset to read
    */
   public PartitionPage read(ReadRequest request, int partition, String from) {
-    return PageParser.partitionPage(
-        fetch(request, eventsRequest(request).query("partition", partition).query("from", from)));
+    return call(
+        eventsRequest(request).query("partition", partition).query("from", from),
+        PageParser::partitionPage);
   }
 
   /**
@@ -69,12 +90,13 @@ public final class OttlaReader implements AutoCloseable {
    * @param request the topic and fetch limits
    * @param from where to start without a cursor: {@code earliest}, {@code latest}, epoch
    *     milliseconds or an ISO 8601 time
-   * @param cursor the cursor of the previous page, which may be stored; null for the first page
+   * @param cursor the cursor of a page or of a {@linkplain ConsumerRecord#cursor record}, which may
+   *     be stored; null for the first page
    * @return the events and the cursor for the next read
    */
   public TopicPage readTopic(ReadRequest request, String from, @Nullable String cursor) {
     Request read = eventsRequest(request).query("partition", "all").query("from", from);
-    return PageParser.topicPage(fetch(request, withCursor(read, cursor)));
+    return call(withCursor(read.query("cursors", true), cursor), PageParser::topicPage);
   }
 
   /**
@@ -90,9 +112,9 @@ public final class OttlaReader implements AutoCloseable {
     Request request =
         eventsRequest(new ReadRequest(cluster, topic, 1, 1, Duration.ZERO))
             .query("partition", partition)
-            .query("from", "latest")
-            .timeout(TIMEOUT);
-    Fields fields = PageParser.read(transport.send(request).orThrow()).otherFields();
+            .query("from", "latest");
+    Fields fields =
+        call(request, response -> PageParser.read(response).otherFields().require("end_offset"));
     return new PartitionEnd(
         fields.number("end_offset"),
         fields.number("last_stable_offset"),
@@ -109,27 +131,37 @@ public final class OttlaReader implements AutoCloseable {
    * @return the events, and the new member's consumer id and cursor
    */
   public GroupPage join(ReadRequest request, String group, String from) {
-    return PageParser.groupPage(
-        fetch(
-            request,
-            eventsRequest(request)
-                .query("group", group)
-                .query("from", from)
-                .query("auto_commit", false)));
+    Request join =
+        eventsRequest(request)
+            .query("group", group)
+            .query("from", from)
+            .query("auto_commit", false);
+    return call(join, PageParser::groupPage);
   }
 
   /**
    * Polls as a member of a group.
    *
    * @param request the topic and fetch limits
-   * @param lastPage the previous page returned to this member; passing it again replays the same
-   *     events
+   * @param consumerId the member's consumer id
+   * @param cursor the cursor of the member's previous page; passing it again replays the same
+   *     events. Null starts at the committed offsets
    * @return the events and the cursor for the next poll
    */
-  public GroupPage poll(ReadRequest request, GroupPage lastPage) {
-    Request poll = eventsRequest(request).query("consumer_id", lastPage.consumerId());
-    return PageParser.groupPage(
-        fetch(request, withCursor(poll, lastPage.cursor()).query("auto_commit", false)));
+  public GroupPage poll(ReadRequest request, long consumerId, @Nullable String cursor) {
+    Request poll = eventsRequest(request).query("consumer_id", consumerId);
+    return call(withCursor(poll, cursor).query("auto_commit", false), PageParser::groupPage);
+  }
+
+  /**
+   * Keeps a member's session alive between polls.
+   *
+   * @param consumerId the member's consumer id
+   * @return its current partitions
+   */
+  public Membership heartbeat(long consumerId) {
+    return call(
+        Request.post("consumer", Long.toString(consumerId), "heartbeat"), Membership::ofHeartbeat);
   }
 
   private static Request withCursor(Request request, @Nullable String cursor) {
@@ -143,9 +175,7 @@ public final class OttlaReader implements AutoCloseable {
    * @param consumerId the member's consumer id
    */
   public void leave(long consumerId) {
-    transport
-        .send(Request.delete("consumer", Long.toString(consumerId)).timeout(TIMEOUT))
-        .orThrow();
+    call(Request.delete("consumer", Long.toString(consumerId)), Response::requireNoContent);
   }
 
   private static Request eventsRequest(ReadRequest request) {
@@ -157,11 +187,15 @@ public final class OttlaReader implements AutoCloseable {
         .query("max_events", request.maxEvents())
         .query("max_bytes", request.maxBytes())
         .query("wait_ms", request.maxWait().toMillis())
-        .header("Accept", "application/json");
+        .header("Accept", "application/json")
+        .maxWait(request.maxWait());
   }
 
-  private Response fetch(ReadRequest request, Request httpRequest) {
-    return transport.send(httpRequest.timeout(TIMEOUT.plus(request.maxWait()))).orThrow();
+  private <T> T call(Request request, Function<Response, T> parser) {
+    return timeout.isZero()
+        ? transport.call(request, parser)
+        : transport.callWithRetries(
+            request, timeout, message -> LOG.log(System.Logger.Level.WARNING, message), parser);
   }
 
   @Override

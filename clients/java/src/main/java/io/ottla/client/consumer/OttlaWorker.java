@@ -3,15 +3,16 @@ package io.ottla.client.consumer;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.Stable;
+import io.ottla.client.wire.Retries;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -33,10 +34,11 @@ public final class OttlaWorker implements AutoCloseable {
 
   private final ServerAddress server;
   private final String queue;
-  private final AtomicBoolean closed = new AtomicBoolean();
+  private final CountDownLatch closed = new CountDownLatch(1);
   private @Nullable String cluster;
   private int concurrency = 1;
   private boolean raw;
+  private Duration stopTimeout = Retries.STOP_TIMEOUT;
   private BiConsumer<String, @Nullable Throwable> warnings =
       (message, failure) -> LOG.log(System.Logger.Level.WARNING, message, failure);
 
@@ -204,17 +206,23 @@ public final class OttlaWorker implements AutoCloseable {
     return this;
   }
 
+  /** Lets a test shorten the time for the last requests. */
+  OttlaWorker stopTimeout(Duration timeout) {
+    stopTimeout = timeout;
+    return this;
+  }
+
   /**
-   * Processes events, blocking until the worker is closed and all handlers have returned. An
-   * interrupt closes the worker and is passed on to the running handlers. Their events go back to
-   * the queue, even if they then return normally.
+   * Processes events, blocking until the worker is closed and all handlers have returned. The
+   * remaining requests then have eight seconds. An interrupt closes the worker and is passed on to
+   * the running handlers. Their events go back to the queue, even if they then return normally.
    *
    * @param handler called on the worker's threads
    * @throws OttlaException on a non-retriable error, or if the calling thread is interrupted
    */
   public void run(JobHandler handler) {
     // Each loop needs one thread for the handler and one for lease renewals. One more enforces time
-    // limits.
+    // limits and the deadline of a stop.
     var executor =
         new ScheduledThreadPoolExecutor(
             2 * concurrency + 1, Transport.daemonThreadFactory("ottla-worker"));
@@ -226,36 +234,56 @@ public final class OttlaWorker implements AutoCloseable {
       for (int i = 0; i < concurrency; i++) {
         loops.add(new WorkerLoop(client, takes, executor, handler, closed));
       }
-      runAll(loops, executor);
+      runAll(loops, executor, transport);
     } finally {
       close();
       executor.shutdownNow();
     }
   }
 
-  private void runAll(List<WorkerLoop> loops, ExecutorService executor) {
+  private void runAll(
+      List<WorkerLoop> loops, ScheduledExecutorService executor, Transport transport) {
     CompletableFuture<Void> ended =
         CompletableFuture.allOf(
             loops.stream()
                 .map(loop -> CompletableFuture.runAsync(loop, executor))
                 .toArray(CompletableFuture<?>[]::new));
-    try {
-      ended.get();
-    } catch (InterruptedException e) {
-      close();
-      loops.forEach(WorkerLoop::interruptHandler);
-      ended
-          .exceptionally(
-              failure -> {
-                e.addSuppressed(failure);
-                return null;
-              })
-          .join();
-      throw Transport.interrupted(e);
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof OttlaException error
+    InterruptedException interrupt = awaitHandlers(loops);
+    var unused = executor.schedule(transport::abort, stopTimeout.toNanos(), TimeUnit.NANOSECONDS);
+    Throwable failure =
+        ended.handle((result, thrown) -> thrown == null ? null : thrown.getCause()).join();
+    if (interrupt != null) {
+      if (failure != null) {
+        interrupt.addSuppressed(failure);
+      }
+      throw Transport.interrupted(interrupt);
+    }
+    if (failure != null) {
+      throw failure instanceof OttlaException error
           ? error
-          : OttlaException.of("worker_failed", "The worker failed: " + e.getCause(), e);
+          : OttlaException.of("worker_failed", "The worker failed: " + failure, failure);
+    }
+  }
+
+  /**
+   * Waits until the worker is closed, which a failed loop does too, and all handlers have returned.
+   *
+   * @return the interrupt that was passed on to the handlers; null if there was none
+   */
+  private @Nullable InterruptedException awaitHandlers(List<WorkerLoop> loops) {
+    InterruptedException interrupt = null;
+    while (true) {
+      try {
+        closed.await();
+        for (WorkerLoop loop : loops) {
+          loop.awaitHandler();
+        }
+        return interrupt;
+      } catch (InterruptedException e) {
+        interrupt = e;
+        close();
+        loops.forEach(WorkerLoop::interruptHandler);
+      }
     }
   }
 
@@ -266,6 +294,6 @@ public final class OttlaWorker implements AutoCloseable {
    */
   @Override
   public void close() {
-    closed.set(true);
+    closed.countDown();
   }
 }

@@ -96,7 +96,7 @@ final class PageParser {
         parsed.events(),
         fields.number("consumer_id"),
         fields.text("cursor"),
-        GroupMember.ownedPartitions(fields),
+        Membership.of(fields),
         fields.count("filter_errors"),
         fields.isTrue("scan_limit_reached"));
   }
@@ -155,6 +155,7 @@ final class PageParser {
             .value(rawValue == null ? bytes(event, "value") : rawValue)
             .headers(headers(event))
             .uid(event.text("uid"))
+            .cursor(event.optionalText("cursor"))
             .schemaId(event.optionalInteger("schema_id"))
             .decodeError(event.optionalText("decode_error"))
             .keySchemaId(event.optionalInteger("key_schema_id"))

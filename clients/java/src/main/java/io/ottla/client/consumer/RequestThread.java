@@ -5,7 +5,6 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.wire.Request;
-import io.ottla.client.wire.Response;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.util.Objects;
@@ -17,7 +16,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +32,9 @@ final class RequestThread implements AutoCloseable {
   private volatile boolean wakeupRequested;
   private volatile Future<?> awaitedTask = CompletableFuture.completedFuture(null);
 
+  /** Guarded by the monitor. */
+  private boolean isClosing;
+
   private long closeDeadlineNanos = System.nanoTime() + Long.MAX_VALUE;
 
   // The latest asynchronous commit that has not been sent yet; null if there is none.
@@ -42,9 +45,9 @@ final class RequestThread implements AutoCloseable {
     this.transport = new Transport(server);
   }
 
-  /** Sends a request without retrying, and blocks for the response. Throws on an error status. */
-  Response send(Request request) {
-    return await(executor.submit(() -> transport.send(request))).orThrow();
+  /** Runs requests on the background thread, and blocks for their result. */
+  <T> T call(Function<Transport, T> requests) {
+    return await(executor.submit(() -> requests.apply(transport)));
   }
 
   void pause(long nanos) {
@@ -54,17 +57,14 @@ final class RequestThread implements AutoCloseable {
   private <T> T await(Future<T> task) {
     awaitedTask = task;
     try {
-      if (wakeupRequested) {
-        throw new CancellationException();
-      }
+      throwIfWokenUp();
       long remainingNanos = closeDeadlineNanos - System.nanoTime();
       if (remainingNanos <= 0) {
         throw OttlaException.of("closed", "Timed out while closing the consumer.");
       }
       return task.get(remainingNanos, NANOSECONDS);
     } catch (CancellationException e) {
-      clearWakeup();
-      throw OttlaException.of("wakeup", "The consumer was woken up.");
+      throw wokenUp();
     } catch (InterruptedException e) {
       throw Transport.interrupted(e);
     } catch (ExecutionException | TimeoutException e) {
@@ -78,22 +78,22 @@ final class RequestThread implements AutoCloseable {
   CompletableFuture<Void> commitAsync(Request commit) {
     if (pendingCommit.getAndSet(commit) == null) {
       Runnable send =
-          () -> transport.send(Objects.requireNonNull(pendingCommit.getAndSet(null))).orThrow();
+          () ->
+              transport.call(
+                  Objects.requireNonNull(pendingCommit.getAndSet(null)), GroupMember::parseCommit);
       commitFuture = CompletableFuture.runAsync(send, executor);
     }
     return commitFuture.copy();
   }
 
-  /** Sends the heartbeat periodically, skipping it while {@code shouldSend} returns false. */
-  void scheduleHeartbeats(Request heartbeat, Duration interval, BooleanSupplier shouldSend) {
+  /** Runs requests periodically, and ignores their failures. */
+  void repeat(Duration interval, Consumer<Transport> requests) {
     Runnable task =
         () -> {
           try {
-            if (shouldSend.getAsBoolean()) {
-              transport.send(heartbeat.timeout(interval));
-            }
+            requests.accept(transport);
           } catch (OttlaException e) {
-            // The next heartbeat may succeed. A persistent failure surfaces in the next poll.
+            // The next run may succeed. A persistent failure surfaces in the next poll.
           }
         };
     long nanos = interval.toNanos();
@@ -102,16 +102,30 @@ final class RequestThread implements AutoCloseable {
 
   /** Aborts the current blocking call, or the next one if none is in progress. */
   synchronized void wakeup() {
-    wakeupRequested = true;
-    awaitedTask.cancel(true);
+    if (!isClosing) {
+      wakeupRequested = true;
+      awaitedTask.cancel(true);
+    }
+  }
+
+  void throwIfWokenUp() {
+    if (wakeupRequested) {
+      throw wokenUp();
+    }
+  }
+
+  private OttlaException wokenUp() {
+    clearWakeup();
+    return OttlaException.of("wakeup", "The consumer was woken up.");
   }
 
   private synchronized void clearWakeup() {
     wakeupRequested = false;
   }
 
-  /** Sets a common deadline for all later blocking calls, and clears any pending wakeup. */
-  void beginClose(Duration timeout) {
+  /** Sets a common deadline for all later blocking calls, which no wakeup aborts. */
+  synchronized void beginClose(Duration timeout) {
+    isClosing = true;
     clearWakeup();
     closeDeadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
   }

@@ -7,6 +7,7 @@ import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
+import io.ottla.client.wire.Retries;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,7 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,7 @@ final class TakeCombiner {
   private final String worker = UUID.randomUUID().toString();
 
   private final QueueClient queue;
-  private final AtomicBoolean closed;
+  private final CountDownLatch closed;
 
   /** The number of loops that have an event of a partition, and have not yet asked for the next. */
   private final Map<TopicPartition, Integer> runningCounts = new HashMap<>();
@@ -65,7 +66,7 @@ final class TakeCombiner {
     final CompletableFuture<@Nullable List<Delivery>> deliveries = new CompletableFuture<>();
   }
 
-  TakeCombiner(QueueClient queue, AtomicBoolean closed) {
+  TakeCombiner(QueueClient queue, CountDownLatch closed) {
     this.queue = queue;
     this.closed = closed;
   }
@@ -145,21 +146,36 @@ final class TakeCombiner {
             .field("max_events", isShared ? finished.size() : null)
             .field("concurrent", isShared ? true : null)
             .field(
-                "accept", finished.isEmpty() ? null : finished.stream().map(Lease::token).toList());
-    for (int failures = 0; !closed.get(); failures++) {
+                "accept", finished.isEmpty() ? null : finished.stream().map(Lease::token).toList())
+            .maxWait(Duration.ofMillis(LONG_POLL_MS));
+    Retries retries = queue.newRetries();
+    for (long delayNanos = 0; !awaitClose(delayNanos); ) {
       try {
         PageParser.Parsed response = queue.send(request);
         List<String> lost = response.otherFields().texts("lost");
         finished.stream().filter(lease -> lost.contains(lease.token())).forEach(Lease::markLost);
         return deliveriesOf(response);
       } catch (OttlaException e) {
+        if (e.code().equals("closed")) {
+          break;
+        }
         if (!e.retriable()) {
           throw e;
         }
-        queue.backOff(e, failures);
+        delayNanos = retries.onFailure(e);
       }
     }
     return null;
+  }
+
+  /** Waits for up to the given time, and returns whether the worker is closed. */
+  private boolean awaitClose(long timeoutNanos) {
+    try {
+      return closed.await(timeoutNanos, NANOSECONDS);
+    } catch (InterruptedException e) {
+      // Only application code interrupts here, and it meant a handler that has since returned.
+      return closed.getCount() == 0;
+    }
   }
 
   private synchronized List<Delivery> deliveriesOf(PageParser.Parsed response) {

@@ -3,31 +3,29 @@ package io.ottla.client.consumer;
 import io.ottla.client.OttlaException;
 import io.ottla.client.consumer.TakeCombiner.Delivery;
 import io.ottla.client.wire.Request;
-import java.time.Duration;
+import io.ottla.client.wire.Retries;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Takes and processes one event at a time, as specified in {@code docs/internals/workers.md}.
- * Confined to one thread, except for {@link #interruptHandler} and {@link #timeOut}.
+ * Confined to one thread, except for {@link #interruptHandler}, {@link #awaitHandler} and {@link
+ * #timeOut}.
  *
  * <p>An event is accepted only if its handler returned without being interrupted or notified of a
  * lost lease. Every lease that arrives is acknowledged before the loop ends.
  */
 final class WorkerLoop implements Runnable {
-  /** How long a closed worker retries an acknowledgement. */
-  private static final Duration FINAL_ACK_TIMEOUT = Duration.ofSeconds(10);
-
   private static final int MAX_REASON_CHARS = 200;
 
   private final QueueClient queue;
   private final TakeCombiner takes;
   private final ScheduledExecutorService timer;
   private final OttlaWorker.JobHandler handler;
-  private final AtomicBoolean closed;
+  private final CountDownLatch closed;
 
   /** The lease of a finished event. It is accepted with the next take, which saves a request. */
   private @Nullable Lease finished;
@@ -52,7 +50,7 @@ final class WorkerLoop implements Runnable {
       TakeCombiner takes,
       ScheduledExecutorService timer,
       OttlaWorker.JobHandler handler,
-      AtomicBoolean closed) {
+      CountDownLatch closed) {
     this.queue = queue;
     this.takes = takes;
     this.timer = timer;
@@ -73,7 +71,7 @@ final class WorkerLoop implements Runnable {
         taken = takes.take(delivery, finished != null);
       }
     } finally {
-      closed.set(true);
+      closed.countDown();
       if (finished != null) {
         acknowledge(finished, Outcome.ACCEPT);
       }
@@ -85,6 +83,13 @@ final class WorkerLoop implements Runnable {
     if (handlerThread != null) {
       handlerInterrupted = true;
       handlerThread.interrupt();
+    }
+  }
+
+  /** Waits until no handler is running. The worker must already be closed, so none starts later. */
+  synchronized void awaitHandler() throws InterruptedException {
+    while (handlerThread != null) {
+      wait();
     }
   }
 
@@ -146,7 +151,7 @@ final class WorkerLoop implements Runnable {
 
   /** Returns false if the worker is closed, so that no handler may start. */
   private synchronized boolean enterHandler(Lease lease) {
-    if (closed.get()) {
+    if (closed.getCount() == 0) {
       return false;
     }
     handlerThread = Thread.currentThread();
@@ -156,6 +161,7 @@ final class WorkerLoop implements Runnable {
 
   private synchronized void leaveHandler() {
     handlerThread = null;
+    notifyAll();
     // Clear the interrupt status, which would abort the acknowledgement.
     Thread.interrupted();
   }
@@ -168,7 +174,9 @@ final class WorkerLoop implements Runnable {
       return new Outcome(
           "release", reasonOf(failure), TimeUnit.MILLISECONDS.convert(retry.delay()));
     }
-    return closed.get() ? Outcome.POSTPONE : new Outcome("release", reasonOf(failure), null);
+    return closed.getCount() == 0
+        ? Outcome.POSTPONE
+        : new Outcome("release", reasonOf(failure), null);
   }
 
   /**
@@ -186,8 +194,8 @@ final class WorkerLoop implements Runnable {
   }
 
   /**
-   * Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease
-   * expires.
+   * Retries an acknowledgement until the transport is aborted. If it fails, the event is
+   * redelivered when its lease expires.
    */
   private void acknowledge(Lease lease, Outcome outcome) {
     Request request =
@@ -196,7 +204,7 @@ final class WorkerLoop implements Runnable {
             .field(outcome.type(), lease.token())
             .field("reason", outcome.reason())
             .field("delay_ms", outcome.delayMs());
-    long deadlineNanos = System.nanoTime() + FINAL_ACK_TIMEOUT.toNanos();
+    Retries retries = queue.newRetries();
     for (int failures = 0; ; failures++) {
       try {
         // After a retry, the lease may have been ended by the first attempt.
@@ -206,17 +214,25 @@ final class WorkerLoop implements Runnable {
         return;
       } catch (OttlaException e) {
         String detail = lease.label() + ": " + e.getMessage();
-        if (!e.retriable() && outcome.delayMs() != null) {
+        if (e.status() > 0 && !e.retriable() && outcome.delayMs() != null) {
           queue.warn("Retry delay rejected, using the queue's backoff: " + detail);
           acknowledge(lease, new Outcome("release", outcome.reason(), null));
           return;
         }
-        if (!e.retriable() || (closed.get() && System.nanoTime() - deadlineNanos > 0)) {
+        if (!e.retriable()) {
           queue.warn("Acknowledgement failed, the event may be redelivered: " + detail);
           return;
         }
-        queue.backOff(e, failures);
+        pause(retries.onFailure(e));
       }
+    }
+  }
+
+  private void pause(long nanos) {
+    try {
+      queue.transport().awaitAbort(nanos);
+    } catch (InterruptedException e) {
+      // Only application code interrupts here, and it meant a handler that has since returned.
     }
   }
 }

@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Records are appended to each partition without duplicates and in {@link #send} order, even
  * across retries. If a send fails, {@link OttlaException#mayBeAppended()} indicates whether the
  * record may have been appended. With a backlog, up to five requests per topic are in flight, but
- * at most one per partition. A leaderless partition can delay its entire topic.
+ * at most one per partition. A leaderless partition can delay its entire topic. The first failed
+ * send with each error code is also logged.
  *
  * <p>Buffered records keep the JVM alive until they have been appended or have failed. If a signal
  * or {@link System#exit} ends it before {@link #close}, they may be lost, and a warning is printed
@@ -51,6 +53,7 @@ public final class OttlaProducer implements AutoCloseable {
   private final Transport transport;
   private final SendBuffer buffer;
   private final Map<String, TopicSender> senders = new ConcurrentHashMap<>();
+  private final Set<String> loggedCodes = ConcurrentHashMap.newKeySet();
 
   /** Its threads are not daemons, so an idle one ends after a second. */
   private final ExecutorService executor =
@@ -103,7 +106,7 @@ public final class OttlaProducer implements AutoCloseable {
   public CompletableFuture<RecordMetadata> send(
       ProducerRecord record, @Nullable Callback callback) {
     CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
-    Callback completion = chain(callback, future);
+    Callback completion = chain(record.topic(), callback, future);
     try {
       buffer.add(record.topic(), new PendingRecord(record, completion));
     } catch (InterruptedException e) {
@@ -162,12 +165,20 @@ public final class OttlaProducer implements AutoCloseable {
         request.header(name, value);
       }
     }
-    return Transactions.commit(transport, request, config.deliveryTimeout);
+    return Transactions.commit(transport, request, config.deliveryTimeout, config::warn);
   }
 
-  private static Callback chain(
-      @Nullable Callback callback, CompletableFuture<RecordMetadata> future) {
+  private Callback chain(
+      String topic, @Nullable Callback callback, CompletableFuture<RecordMetadata> future) {
     return (metadata, failure) -> {
+      if (failure != null && loggedCodes.add(failure.code())) {
+        config.warnings.accept(
+            "A send failed, and further ones with this code are not logged: topic="
+                + topic
+                + " code="
+                + failure.code(),
+            failure);
+      }
       try {
         if (callback != null) {
           callback.onCompletion(metadata, failure);

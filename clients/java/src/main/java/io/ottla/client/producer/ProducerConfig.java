@@ -2,13 +2,17 @@ package io.ottla.client.producer;
 
 import io.ottla.client.ServerAddress;
 import io.ottla.client.Stable;
+import io.ottla.client.wire.Retries;
 import java.time.Duration;
+import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** The configuration of an {@link OttlaProducer}. Immutable. */
 @Stable
 public final class ProducerConfig {
+  private static final System.Logger LOG = System.getLogger(OttlaProducer.class.getName());
+
   /** The compression of request bodies. */
   public enum Compression {
     /** No compression. */
@@ -34,6 +38,7 @@ public final class ProducerConfig {
   final Duration retryBackoff;
   final boolean enableIdempotence;
   final LongSupplier deliveryClock;
+  final BiConsumer<String, @Nullable Throwable> warnings;
 
   private ProducerConfig(Builder builder) {
     server = builder.server;
@@ -47,6 +52,7 @@ public final class ProducerConfig {
     retryBackoff = builder.retryBackoff;
     enableIdempotence = builder.enableIdempotence;
     deliveryClock = builder.deliveryClock;
+    warnings = builder.warnings;
     checkRange(!linger.isNegative(), "linger", linger);
     checkRange(
         maxRequestSize > 0 && maxRequestSize <= MAX_REQUEST_BYTES,
@@ -56,6 +62,10 @@ public final class ProducerConfig {
     checkRange(!maxBlock.isNegative(), "maxBlock", maxBlock);
     checkRange(deliveryTimeout.toMillis() > 0, "deliveryTimeout", deliveryTimeout);
     checkRange(!retryBackoff.isNegative(), "retryBackoff", retryBackoff);
+  }
+
+  void warn(String message) {
+    warnings.accept(message, null);
   }
 
   private static void checkRange(boolean inRange, String name, Object value) {
@@ -91,10 +101,12 @@ public final class ProducerConfig {
     private long bufferMemory = 32L * 1024 * 1024;
     private Duration maxBlock = Duration.ofMinutes(1);
     private Compression compression = Compression.GZIP;
-    private Duration deliveryTimeout = Duration.ofMinutes(2);
+    private Duration deliveryTimeout = Retries.DEFAULT_TIMEOUT;
     private Duration retryBackoff = Duration.ofMillis(100);
     private boolean enableIdempotence = true;
     private LongSupplier deliveryClock = System::nanoTime;
+    private BiConsumer<String, @Nullable Throwable> warnings =
+        (message, failure) -> LOG.log(System.Logger.Level.WARNING, message, failure);
 
     private Builder(ServerAddress server) {
       this.server = server;
@@ -205,6 +217,20 @@ public final class ProducerConfig {
      */
     public Builder enableIdempotence(boolean enableIdempotence) {
       this.enableIdempotence = enableIdempotence;
+      return this;
+    }
+
+    /**
+     * Redirects the warnings about retried requests, and about the first failed send with each
+     * error code. By default, they go to the {@link System.Logger} named after {@link
+     * OttlaProducer}.
+     *
+     * @param listener receives a message, and the error of a failed send or null. It is called on
+     *     any thread, and must not throw
+     * @return this builder
+     */
+    public Builder onWarning(BiConsumer<String, @Nullable Throwable> listener) {
+      this.warnings = listener;
       return this;
     }
 

@@ -7,10 +7,10 @@ import io.ottla.client.wire.Backoff;
 import io.ottla.client.wire.Fields;
 import io.ottla.client.wire.Request;
 import io.ottla.client.wire.Response;
+import io.ottla.client.wire.Retries;
 import io.ottla.client.wire.Transport;
-import java.net.ConnectException;
-import java.net.http.HttpConnectTimeoutException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +22,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
-import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,11 +37,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If the server has no space for the producer, the records get generated ids instead of a
  * sequence. Invariant: a record gets one only if no attempt may have appended it, and keeps it.
+ *
+ * <p>After a {@code 413}, a batch is sent in smaller requests, one after another. Sequenced records
+ * that may have been appended fail instead, because a different request could duplicate them.
  */
 final class TopicSender {
   private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration RESPONSE_TIMEOUT = SERVER_TIMEOUT.plusSeconds(5);
   private static final long METADATA_MAX_AGE_NANOS = Duration.ofMinutes(5).toNanos();
+  private static final int CONTENT_TOO_LARGE = 413;
 
   final LongAdder requestCount = new LongAdder();
   private final String topic;
@@ -50,6 +53,9 @@ final class TopicSender {
   private final Transport transport;
   private final BooleanSupplier aborted;
   private final Backoff backoff;
+
+  /** The size limit of a request's records. It is half of the smallest size that was rejected. */
+  private final AtomicInteger maxRequestBytes = new AtomicInteger(Integer.MAX_VALUE);
 
   // Cached topic metadata. A partition count of 0 forces a refresh.
   private volatile String cluster = "";
@@ -107,21 +113,21 @@ final class TopicSender {
 
   /** The retry loop and its state for one batch. */
   private final class Delivery {
+    private final List<PendingRecord> batch;
     private final PendingRecord newest;
     private boolean hasIds;
     private boolean isSequenceRefused;
 
     /** The records of the current request, in request order. Some may already have completed. */
-    private List<PendingRecord> records;
+    private List<PendingRecord> records = List.of();
 
     private @Nullable Request request;
     private @Nullable Sequence sequence;
     private boolean hasResultPerRecord;
-    private @Nullable Response response;
-    private String lastFailure = "";
+    private @Nullable OttlaException lastFailure;
 
     Delivery(List<PendingRecord> batch) {
-      records = batch;
+      this.batch = batch;
       newest = batch.get(batch.size() - 1);
       hasIds = newest.id != null;
     }
@@ -131,16 +137,18 @@ final class TopicSender {
     }
 
     void run() {
-      int failures = 0;
-      for (expire(); !incomplete().isEmpty(); expire()) {
-        int incompleteBefore = incomplete().size();
+      var retries = new Retries(backoff, config::warn);
+      for (expire(); !incomplete(batch).isEmpty(); expire()) {
+        int incompleteBefore = incomplete(batch).size();
         try {
           attempt();
         } catch (OttlaException e) {
-          incomplete().forEach(record -> failUnlessRetriable(record, e));
+          incomplete(batch).forEach(record -> failUnlessRetriable(record, e));
         }
-        if (incomplete().size() == incompleteBefore && !aborted.getAsBoolean()) {
-          pause(Math.min(backoff.delayNanos(++failures, response), remainingNanos(newest)));
+        if (lastFailure != null
+            && incomplete(batch).size() == incompleteBefore
+            && !aborted.getAsBoolean()) {
+          pause(Math.min(retries.onFailure(lastFailure), remainingNanos(newest)));
         }
       }
     }
@@ -151,24 +159,22 @@ final class TopicSender {
       }
     }
 
-    private List<PendingRecord> incomplete() {
-      return records.stream().filter(record -> !record.done).toList();
-    }
-
     private boolean mustResendUnchanged() {
-      return isSequenced() && incomplete().stream().anyMatch(record -> record.mayBeAppended);
+      return isSequenced() && incomplete(records).stream().anyMatch(record -> record.mayBeAppended);
     }
 
     private void expire() {
       boolean willBeResent = mustResendUnchanged();
-      for (PendingRecord record : incomplete()) {
+      for (PendingRecord record : incomplete(batch)) {
         if (aborted.getAsBoolean()) {
           record.fail(
               OttlaException.of(
                   "closed", "The producer was closed before the record was acknowledged."));
         } else if (remainingNanos(record) <= 0) {
-          record.mayBeAppended |= willBeResent;
-          String message = "Not delivered within " + config.deliveryTimeout + "." + lastFailure;
+          record.mayBeAppended |=
+              willBeResent && record.number <= records.get(records.size() - 1).number;
+          String cause = lastFailure == null ? "" : " Last error: " + lastFailure.getMessage();
+          String message = "Not delivered within " + config.deliveryTimeout + "." + cause;
           record.fail(OttlaException.of("delivery_timeout", message));
         }
       }
@@ -178,7 +184,7 @@ final class TopicSender {
       if (request == null || !mustResendUnchanged()) {
         hasIds |= isSequenceRefused;
         choosePartitions();
-        records = incomplete();
+        records = nextRequestsRecords();
         if (records.isEmpty() || aborted.getAsBoolean()) {
           return;
         }
@@ -186,39 +192,59 @@ final class TopicSender {
       }
       requestCount.increment();
       try {
-        handleResponse(publish(request));
+        publish(request);
       } catch (OttlaException e) {
         handleRequestFailure(e);
       }
     }
 
-    /** Returns the results of a publish, which an error has too if some partitions committed. */
-    private Fields publish(Request outgoing) {
-      try {
-        return send(outgoing);
-      } catch (OttlaException e) {
-        if (Boolean.FALSE.equals(e.attributes().get("committed"))) {
-          return new Fields(e.attributes());
+    /** Returns the first incomplete record, and as many of the following ones as fit. */
+    private List<PendingRecord> nextRequestsRecords() {
+      List<PendingRecord> next = new ArrayList<>();
+      int bytes = 0;
+      for (PendingRecord record : incomplete(batch)) {
+        bytes += record.sizeBytes();
+        if (!next.isEmpty() && bytes > maxRequestBytes.get()) {
+          break;
         }
-        throw e;
+        next.add(record);
       }
+      return next;
+    }
+
+    /** Applies the results of a publish, which an error has too if some partitions committed. */
+    private void publish(Request outgoing) {
+      Fields results;
+      try {
+        results = send(outgoing);
+      } catch (OttlaException e) {
+        if (!Boolean.FALSE.equals(e.attributes().get("committed"))) {
+          throw e;
+        }
+        handleResponse(new Fields(e.attributes()));
+        lastFailure = e; // which has the Retry-After
+        return;
+      }
+      handleResponse(results);
     }
 
     private Fields send(Request outgoing) {
       // Allow at least one second, so that a final timeout does not mask why earlier attempts
       // failed.
       long timeoutNanos =
-          Math.min(RESPONSE_TIMEOUT.toNanos(), Math.max(1_000_000_000, remainingNanos(newest)));
-      response = null;
-      response = transport.send(outgoing.timeout(Duration.ofNanos(timeoutNanos)));
-      return Fields.of(response.orThrow());
+          Math.min(
+              Math.min(RESPONSE_TIMEOUT.toNanos(), transport.shareNanos(config.deliveryTimeout)),
+              Math.max(1_000_000_000, remainingNanos(newest)));
+      return transport.call(
+          outgoing.timeout(Duration.ofNanos(timeoutNanos)),
+          response -> Fields.of(response).require("cluster"));
     }
 
     private void choosePartitions() {
       int cachedCount = cachedPartitionCount();
       int count = cachedCount;
       if (count == 0
-          || incomplete().stream()
+          || incomplete(batch).stream()
               .anyMatch(record -> record.partition != null && record.partition >= cachedCount)) {
         Fields metadata = send(Request.get("topic", topic).query("cluster", config.cluster));
         cluster = metadata.text("cluster");
@@ -228,7 +254,7 @@ final class TopicSender {
         lastRefreshNanos = System.nanoTime();
       }
       int roundRobin = roundRobinCounter.incrementAndGet();
-      for (PendingRecord record : incomplete()) {
+      for (PendingRecord record : incomplete(batch)) {
         if (record.partition == null && (hasIds || mayEncodeKey(record))) {
           continue;
         }
@@ -334,31 +360,46 @@ final class TopicSender {
         partitionCount = 0;
       }
       if (failure.attributes().get("index") instanceof Long index
-          && !isTransient(failure)
-          && appendedNothing(failure)
+          && !failure.retriable()
+          && !failure.mayBeAppended()
           && !mustResendUnchanged()) {
         records.get(index.intValue()).fail(failure);
       } else {
-        handleError(incomplete(), failure);
+        handleError(incomplete(records), failure);
       }
     }
 
     private void handleError(List<PendingRecord> rejected, OttlaException failure) {
+      if (failure.status() == CONTENT_TOO_LARGE && rejected.size() > 1) {
+        split(rejected, failure);
+        return;
+      }
       isSequenceRefused |= failure.code().equals("too_many_producers");
       Object reusedId = failure.code().equals("id_reused") ? failure.attributes().get("id") : null;
       for (PendingRecord record : rejected) {
-        record.mayBeAppended |= !appendedNothing(failure);
+        record.mayBeAppended |= failure.mayBeAppended();
         if (reusedId == null || reusedId.equals(record.id)) {
           failUnlessRetriable(record, failure);
         }
       }
     }
 
-    /** Fails the record, unless the error is transient and a retry cannot create a duplicate. */
+    private void split(List<PendingRecord> rejected, OttlaException failure) {
+      lastFailure = failure;
+      int rejectedBytes = rejected.stream().mapToInt(PendingRecord::sizeBytes).sum();
+      maxRequestBytes.accumulateAndGet(rejectedBytes / 2, Math::min);
+      if (isSequenced()) {
+        rejected.stream()
+            .filter(record -> record.mayBeAppended)
+            .forEach(record -> record.fail(failure));
+      }
+    }
+
+    /** Fails the record, unless the error is retriable and a retry cannot create a duplicate. */
     private void failUnlessRetriable(PendingRecord record, OttlaException failure) {
-      lastFailure = " Last error: " + failure.getMessage();
+      lastFailure = failure;
       boolean safeToRetry = hasIds || isSequenced() || !record.mayBeAppended;
-      if (!safeToRetry || !isTransient(failure)) {
+      if (!safeToRetry || !failure.retriable()) {
         record.fail(failure);
       }
     }
@@ -370,19 +411,8 @@ final class TopicSender {
     }
   }
 
-  private static boolean isTransient(OttlaException failure) {
-    return failure.retriable()
-        || failure.status() == 408
-        || failure.status() == 429
-        || (failure.status() >= 500
-            && Boolean.TRUE.equals(failure.attributes().get("may_be_appended")));
-  }
-
-  private static boolean appendedNothing(OttlaException failure) {
-    return !failure.mayBeAppended()
-        || failure.getCause() instanceof ConnectException
-        || failure.getCause() instanceof SSLHandshakeException
-        || failure.getCause() instanceof HttpConnectTimeoutException;
+  private static List<PendingRecord> incomplete(List<PendingRecord> records) {
+    return records.stream().filter(record -> !record.done).toList();
   }
 
   private static void pause(long nanos) {

@@ -1,9 +1,9 @@
 package io.ottla.client.wire;
 
 import io.ottla.client.Internal;
+import io.ottla.client.OttlaException;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Exponential retry backoff. The delay doubles with each failure, up to a maximum. Random jitter of
@@ -23,20 +23,15 @@ public record Backoff(Duration initial, Duration max) {
     return (long) (nanos * (1 - ThreadLocalRandom.current().nextDouble() / 5));
   }
 
-  /** Returns the backoff delay or the response's {@code Retry-After}, whichever is longer. */
-  public long delayNanos(int failures, @Nullable Response response) {
-    return Math.max(delayNanos(failures), response == null ? 0 : retryAfterNanos(response));
-  }
-
-  private static long retryAfterNanos(Response response) {
-    try {
-      return response
-          .headers()
-          .firstValue("Retry-After")
-          .map(seconds -> (long) (Double.parseDouble(seconds.strip()) * 1e9))
-          .orElse(0L);
-    } catch (NumberFormatException httpDate) {
-      return 0;
-    }
+  /**
+   * Returns the backoff delay or the {@code Retry-After} of a retriable failure, whichever is
+   * longer.
+   */
+  public long delayNanos(int failures, OttlaException failure) {
+    long requestedNanos =
+        failure.retriable() && failure.attributes().get(Response.RETRY_AFTER_MS) instanceof Long ms
+            ? Duration.ofMillis(ms).toNanos()
+            : 0;
+    return Math.max(delayNanos(failures), requestedNanos);
   }
 }

@@ -29,6 +29,15 @@ public record Fields(Map<String, Object> members) {
     return new Fields(Map.of(name, response.jsonArray()));
   }
 
+  /**
+   * Returns this object, after checking that it has a field. Callers that read only optional fields
+   * use this to tell Ottla's response from a gateway's.
+   */
+  public Fields require(String name) {
+    required(name, members.get(name));
+    return this;
+  }
+
   public String text(String name) {
     return required(name, optionalText(name));
   }

@@ -123,7 +123,11 @@ public final class Json {
     return elements;
   }
 
-  /** Serializes the value as UTF-8 JSON. */
+  /**
+   * Serializes the value as UTF-8 JSON.
+   *
+   * @throws IllegalArgumentException if it contains NaN or an infinity
+   */
   public static byte[] write(Object value) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator generator = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
@@ -153,6 +157,10 @@ public final class Json {
     } else if (value instanceof Boolean bool) {
       generator.writeBoolean(bool);
     } else if (value instanceof Number number) {
+      if ((number instanceof Double || number instanceof Float)
+          && !Double.isFinite(number.doubleValue())) {
+        throw new IllegalArgumentException(number + " cannot be sent as JSON");
+      }
       generator.writeNumber(number.toString());
     } else {
       generator.writeString(value.toString());

@@ -26,6 +26,7 @@ public final class Request {
   private final Map<String, Object> fields = new LinkedHashMap<>();
   private byte @Nullable [] body;
   private Duration timeout = DEFAULT_TIMEOUT;
+  private Duration maxWait = Duration.ZERO;
 
   private Request(String method, String... segments) {
     if (List.of(segments).contains("")) {
@@ -103,10 +104,20 @@ public final class Request {
     return header("Content-Type", "application/json");
   }
 
-  /** Sets the timeout for the complete response. */
+  /** Sets the timeout of one attempt, up to the end of its response. */
   public Request timeout(Duration duration) {
     this.timeout = duration;
     return this;
+  }
+
+  /** Sets how long the server may wait for events, which is added to each timeout and deadline. */
+  public Request maxWait(Duration duration) {
+    this.maxWait = duration;
+    return this;
+  }
+
+  Duration maxWait() {
+    return maxWait;
   }
 
   String method() {

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Builds and sends the requests of {@code POST /transaction}. Stateless. */
@@ -46,26 +46,12 @@ public final class Transactions {
    * @return whether an earlier request had committed the transaction
    * @throws OttlaException whose {@code mayBeAppended} covers all attempts
    */
-  public static boolean commit(Transport transport, Request request, Duration timeout) {
-    long startNanos = System.nanoTime();
-    boolean mayBeAppended = false;
-    for (int failures = 1; ; failures++) {
-      try {
-        return Fields.of(transport.send(request).orThrow()).isTrue("repeated");
-      } catch (OttlaException e) {
-        if (e.status() == 0 || e.status() >= 500) {
-          mayBeAppended = true;
-        }
-        if (!e.retriable()
-            || System.nanoTime() - startNanos >= TimeUnit.NANOSECONDS.convert(timeout)) {
-          throw e.withMayBeAppended(mayBeAppended);
-        }
-      }
-      try {
-        TimeUnit.NANOSECONDS.sleep(Backoff.DEFAULT.delayNanos(failures));
-      } catch (InterruptedException e) {
-        throw Transport.interrupted(e).withMayBeAppended(mayBeAppended);
-      }
-    }
+  public static boolean commit(
+      Transport transport, Request request, Duration timeout, Consumer<String> warnings) {
+    return transport.callWithRetries(
+        request,
+        timeout,
+        warnings,
+        response -> Fields.of(response).require("committed").isTrue("repeated"));
   }
 }

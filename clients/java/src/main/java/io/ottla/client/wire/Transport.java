@@ -10,9 +10,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.ProxySelector;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
@@ -23,12 +20,18 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.channels.UnresolvedAddressException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
-import java.util.Base64;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -38,10 +41,13 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
@@ -49,12 +55,21 @@ import org.jspecify.annotations.Nullable;
  * Sends HTTP/1.1 requests to a server, or to any of several equivalent nodes with failover.
  * Thread-safe.
  *
- * <p>Responses are returned regardless of status. Transport failures are thrown as {@link
- * OttlaException} with status 0. A request with a body is never resent by this class; one without a
- * body may be.
+ * <p>{@code docs/internals/retries.md} specifies the errors, deadlines and tokens. A missing
+ * response is thrown as {@link OttlaException} with status 0. Except in {@link #callWithRetries}, a
+ * request with a body is resent only if it is known to have had no effect. Redirects are not
+ * followed.
  */
 @Internal
 public final class Transport implements AutoCloseable {
+  /**
+   * The version in {@code User-Agent}. A test and the release script compare it with the build's.
+   */
+  static final String VERSION = "1.0.0-rc.3";
+
+  private static final int UNAUTHORIZED = 401;
+  private static final int PROXY_AUTHENTICATION_REQUIRED = 407;
+  private static final int UNAVAILABLE = 503;
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
   private static final Duration HINT_COOLDOWN = Duration.ofMinutes(1);
@@ -68,9 +83,9 @@ public final class Transport implements AutoCloseable {
   /** The URLs of the deployment's nodes. Any node can serve any request. */
   private final List<String> urls;
 
-  /** The {@code Authorization} header of every request; null if there are no credentials. */
-  private final @Nullable String authorization;
-
+  private final String userAgent;
+  private final Credentials credentials;
+  private final Proxies proxies;
   private final ExecutorService executor;
 
   // The JDK sets the connect timeout per client, so there is one client for each timeout. With a
@@ -80,6 +95,16 @@ public final class Transport implements AutoCloseable {
 
   /** The index of the URL to which the next request is sent. */
   private final AtomicInteger currentNode = new AtomicInteger();
+
+  /**
+   * The failovers since the last good response. With fewer than URLs, the current one is untried.
+   */
+  private final AtomicInteger failoverCount = new AtomicInteger();
+
+  private final CountDownLatch aborted = new CountDownLatch(1);
+
+  /** What each calling thread is waiting for, so that {@link #abort} can cancel it. */
+  private final Map<Thread, Future<?>> awaited = new ConcurrentHashMap<>();
 
   /**
    * True if the current node was reached by the long-timeout client, which therefore holds the
@@ -93,21 +118,30 @@ public final class Transport implements AutoCloseable {
    */
   private volatile long ignoreHintsUntilNanos = System.nanoTime();
 
-  /** Creates a transport. Any path in the server URL is prepended to every request path. */
+  /**
+   * Creates a transport. Any path in the server URL is prepended to every request path.
+   *
+   * @throws IllegalArgumentException if the environment's variable for the proxy is invalid
+   */
   public Transport(ServerAddress server) {
     // Fail fast if Jackson is missing, rather than later with what looks like a lost response.
     Json.ensureLoaded();
-    URI url = server.url();
-    Stream.concat(Stream.of(url), server.otherUrls().stream()).forEach(Transport::checkHostName);
+    List<URI> uris = Stream.concat(Stream.of(server.url()), server.otherUrls().stream()).toList();
+    uris.forEach(Transport::checkHostName);
 
     this.urls =
         Arrays.stream(server.toString().split(",", -1))
             .map(text -> text.endsWith("/") ? text.substring(0, text.length() - 1) : text)
             .toList();
-    this.authorization = authorization(server);
+    this.userAgent = server.product() + "/" + VERSION;
+    this.proxies = Proxies.of(uris, System.getenv());
     this.executor = Executors.newCachedThreadPool(daemonThreadFactory("ottla-http"));
+    this.credentials = new Credentials(server, executor);
     HttpClient.Builder builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(executor);
+        HttpClient.newBuilder()
+            .version(HttpClient.Version.HTTP_1_1)
+            .executor(executor)
+            .proxy(proxies);
     if (urls.stream().noneMatch(text -> text.startsWith("https:"))) {
       builder.sslContext(Tls.emptyContext()).sslParameters(new SSLParameters());
     } else if (server.certificates() != null || server.clientCertificate() != null) {
@@ -156,19 +190,6 @@ public final class Transport implements AutoCloseable {
     }
   }
 
-  private static @Nullable String authorization(ServerAddress server) {
-    if (server.token() != null) {
-      return "Bearer " + server.token();
-    }
-    String authority = server.url().getAuthority();
-    int end = authority.lastIndexOf('@');
-    return end < 0
-        ? null
-        : "Basic "
-            + Base64.getEncoder()
-                .encodeToString(authority.substring(0, end).getBytes(StandardCharsets.UTF_8));
-  }
-
   /** Returns a factory for daemon threads with the given name. */
   public static ThreadFactory daemonThreadFactory(String name) {
     return task -> {
@@ -184,32 +205,186 @@ public final class Transport implements AutoCloseable {
     return OttlaException.noResponse("interrupted", "Interrupted while waiting for a response.", e);
   }
 
-  /** Sends the request and blocks for the complete response. An interrupt aborts the exchange. */
-  public Response send(Request request) {
-    Response response = sendOnce(request);
-    for (int attempts = 1; attempts < urls.size() && isFromIsolatedNode(response); attempts++) {
-      response = sendOnce(request);
+  /** Returns the part of a call's deadline that one attempt may use, so that each URL is tried. */
+  public long shareNanos(Duration callTimeout) {
+    return NANOSECONDS.convert(callTimeout) / urls.size();
+  }
+
+  /**
+   * Like {@link #call}, but retries until the deadline. An interrupt ends the call at once.
+   *
+   * @param timeout the deadline of the call, without the request's wait for events
+   * @throws OttlaException the last failure. Its {@code mayBeAppended} covers all attempts
+   */
+  public <T> T callWithRetries(
+      Request request, Duration timeout, Consumer<String> warnings, Function<Response, T> parser) {
+    var retries = new Retries(Backoff.DEFAULT, warnings);
+    long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
+    long attemptNanos = Math.min(NANOSECONDS.convert(request.timeout()), shareNanos(timeout));
+    boolean mayBeAppended = false;
+    while (true) {
+      try {
+        return call(request, Math.min(attemptNanos, deadlineNanos - System.nanoTime()), parser);
+      } catch (OttlaException e) {
+        mayBeAppended |= mayHaveTakenEffect(e);
+        if (!e.retriable()
+            || Thread.currentThread().isInterrupted()
+            || deadlineNanos - System.nanoTime() <= 0) {
+          throw e.withMayBeAppended(mayBeAppended);
+        }
+        try {
+          long delayNanos = retries.onFailure(e);
+          if (delayNanos >= deadlineNanos - System.nanoTime() || awaitAbort(delayNanos)) {
+            throw e.withMayBeAppended(mayBeAppended);
+          }
+        } catch (InterruptedException interrupt) {
+          throw interrupted(interrupt).withMayBeAppended(mayBeAppended);
+        }
+      }
     }
-    return response;
+  }
+
+  private static boolean mayHaveTakenEffect(OttlaException failure) {
+    return failure.attributes().get("may_be_appended") instanceof Boolean stated
+        ? stated
+        : failure.status() == 0 || failure.status() >= 500;
+  }
+
+  /**
+   * Makes one attempt, and parses the successful response. An interrupt aborts the exchange.
+   *
+   * @param parser must throw {@link Response#malformed} unless the body is Ottla's, which it
+   *     recognizes by a required field
+   * @throws OttlaException for any other response, or if there is none
+   */
+  public <T> T call(Request request, Function<Response, T> parser) {
+    return call(request, NANOSECONDS.convert(request.timeout()), parser);
+  }
+
+  private <T> T call(Request request, long timeoutNanos, Function<Response, T> parser) {
+    Reply reply = send(request, System.nanoTime() + timeoutNanos + request.maxWait().toNanos());
+    Response response = reply.response();
+    if (response.status() >= 300) {
+      boolean isUnavailable = response.status() == UNAVAILABLE || response.ottlasProblem() == null;
+      throw classify(isUnavailable ? failOver(reply) : response, urls.get(reply.node()));
+    }
+    try {
+      T result = parser.apply(response);
+      failoverCount.set(0);
+      response.headers().firstValue("Ottla-Node").ifPresent(url -> followHint(reply.node(), url));
+      return result;
+    } catch (OttlaException e) {
+      throw e.code().equals("bad_response") ? failOver(reply).toBadResponse(e.getMessage()) : e;
+    }
+  }
+
+  private OttlaException classify(Response error, String url) {
+    if (error.status() == PROXY_AUTHENTICATION_REQUIRED) {
+      return error.toBadResponse(proxies.explainRejection(URI.create(url)));
+    }
+    OttlaException failure = error.toException();
+    if (!isTokenRejected(error)) {
+      return failure;
+    }
+    // The supplier's next token may be valid.
+    Map<String, Object> problem = new LinkedHashMap<>(failure.attributes());
+    problem.put("retriable", true);
+    return OttlaException.of(error.status(), problem);
+  }
+
+  /** Switches to the next node. If that has not failed yet, a retry need not wait for this one. */
+  private Response failOver(Reply reply) {
+    failOverFrom(reply.node());
+    boolean isNextUntried = currentNode.get() != reply.node() && failoverCount.get() < urls.size();
+    return isNextUntried ? reply.response().withoutRetryAfter() : reply.response();
+  }
+
+  /** Makes one attempt at a server that need not be Ottla, and returns any response. */
+  public Response send(Request request) {
+    return send(request, System.nanoTime() + NANOSECONDS.convert(request.timeout())).response();
+  }
+
+  /** A response, and the index of the URL that it came from. */
+  private record Reply(int node, Response response) {}
+
+  private Reply send(Request request, long deadlineNanos) {
+    Reply reply = sendWithToken(request, deadlineNanos);
+    for (int attempts = 1;
+        attempts < urls.size() && isFromIsolatedNode(reply.response());
+        attempts++) {
+      failOverFrom(reply.node());
+      reply = sendWithToken(request, deadlineNanos);
+    }
+    return reply;
   }
 
   /**
    * Returns whether an isolated node rejected the request, which is then safe to send elsewhere.
    */
   private static boolean isFromIsolatedNode(Response response) {
-    return response.status() == 503
+    return response.status() == UNAVAILABLE
         && Boolean.TRUE.equals(response.toException().attributes().get("isolated"));
   }
 
-  private Response sendOnce(Request request) {
+  /** Repeats the request once if the server rejects a token that can be renewed. */
+  private Reply sendWithToken(Request request, long deadlineNanos) {
+    if (aborted.getCount() == 0) {
+      throw closed();
+    }
+    CompletableFuture<@Nullable String> header = credentials.header();
+    Reply reply = exchange(request, awaitAuthorization(header, deadlineNanos), deadlineNanos);
+    if (!isTokenRejected(reply.response())) {
+      return reply;
+    }
+    credentials.discard(header);
+    return exchange(
+        request, awaitAuthorization(credentials.header(), deadlineNanos), deadlineNanos);
+  }
+
+  private boolean isTokenRejected(Response response) {
+    return response.status() == UNAUTHORIZED
+        && credentials.isRenewable()
+        && response.ottlasProblem() != null;
+  }
+
+  private @Nullable String awaitAuthorization(
+      CompletableFuture<@Nullable String> header, long deadlineNanos) {
+    try {
+      // A copy, because other requests wait for the same token.
+      return await(header.copy(), deadlineNanos);
+    } catch (OttlaException e) {
+      throw e.withMayBeAppended(false);
+    } catch (ExecutionException | TimeoutException e) {
+      Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
+      String reason =
+          cause instanceof TimeoutException
+              ? "the supplier has not returned in time"
+              : Objects.requireNonNullElse(cause.getMessage(), cause.toString());
+      throw OttlaException.noResponse("token_failed", "Cannot get a token: " + reason, cause)
+          .withMayBeAppended(false);
+    }
+  }
+
+  private HttpRequest toHttpRequest(Request request, String url, @Nullable String authorization)
+      throws ConnectException {
+    URI uri = resolveUri(url + request.target());
     byte[] bytes = request.body();
     BodyPublisher body =
         bytes == null
-            ? null
+            ? BodyPublishers.noBody()
             : BodyPublishers.fromPublisher(
                 oneShotPublisher(new ByteArrayInputStream(bytes)), bytes.length);
-    HttpResponse<byte[]> response = exchange(request, body);
-    return new Response(response.statusCode(), response.headers(), response.body());
+    HttpRequest.Builder builder =
+        HttpRequest.newBuilder(uri).method(request.method(), body).header("User-Agent", userAgent);
+    request.headers().forEach(builder::header);
+    if (authorization != null) {
+      builder.header("Authorization", authorization);
+    }
+    String proxyAuthorization = proxies.authorization(uri);
+    if (proxyAuthorization != null) {
+      builder.header("Proxy-Authorization", proxyAuthorization);
+    }
+    return builder.build();
   }
 
   /**
@@ -235,28 +410,16 @@ public final class Transport implements AutoCloseable {
    * handshake may need longer, a second pass uses the long timeout if all nodes failed and at least
    * one timed out.
    */
-  private HttpResponse<byte[]> exchange(Request request, @Nullable BodyPublisher body) {
-    long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(request.timeout());
-    HttpRequest.Builder builder = HttpRequest.newBuilder();
-    builder.method(request.method(), body == null ? BodyPublishers.noBody() : body);
-    request.headers().forEach(builder::header);
-    if (authorization != null) {
-      builder.header("Authorization", authorization);
-    }
+  private Reply exchange(Request request, @Nullable String authorization, long deadlineNanos) {
     HttpClient client = useLongTimeout ? longTimeoutClient : shortTimeoutClient;
     boolean anyTimedOut = false;
     for (int attempts = 1; ; attempts++) {
       int node = currentNode.get();
       try {
-        builder.uri(resolveUri(urls.get(node) + request.target()));
-        HttpResponse<byte[]> response = attempt(client, builder.build(), deadlineNanos);
+        HttpResponse<byte[]> response =
+            attempt(client, toHttpRequest(request, urls.get(node), authorization), deadlineNanos);
         useLongTimeout = client.equals(longTimeoutClient);
-        if (response.statusCode() == 503) {
-          failOverFrom(node);
-        } else {
-          response.headers().firstValue("Ottla-Node").ifPresent(url -> followHint(node, url));
-        }
-        return response;
+        return new Reply(node, toResponse(urls.get(node), response));
       } catch (RejectedExecutionException e) {
         throw translateFailure(e, request);
       } catch (ConnectException | ExecutionException | TimeoutException e) {
@@ -267,11 +430,24 @@ public final class Transport implements AutoCloseable {
         boolean allTried = attempts % urls.size() == 0;
         boolean exhausted = allTried && (!anyTimedOut || client.equals(longTimeoutClient));
         if (!unsent || exhausted || System.nanoTime() - deadlineNanos >= 0) {
-          throw translateFailure(e, request);
+          OttlaException failure = translateFailure(e, request);
+          throw unsent || e.getCause() instanceof SSLHandshakeException
+              ? failure.withMayBeAppended(false)
+              : failure;
         }
         client = allTried ? longTimeoutClient : client;
       }
     }
+  }
+
+  private Response toResponse(String url, HttpResponse<byte[]> response) {
+    return new Response(
+        proxies.describe(url),
+        response.statusCode(),
+        response.headers(),
+        // A proxy's response to CONNECT has none.
+        Objects.requireNonNullElse(response.body(), new byte[0]),
+        Response.parseRetryAfter(response.headers(), Instant.now()));
   }
 
   /**
@@ -290,6 +466,7 @@ public final class Transport implements AutoCloseable {
   private void failOverFrom(int node) {
     ignoreHintsUntilNanos = System.nanoTime() + HINT_COOLDOWN.toNanos();
     if (currentNode.compareAndSet(node, (node + 1) % urls.size())) {
+      failoverCount.updateAndGet(count -> Math.min(count + 1, urls.size()));
       useLongTimeout = false;
     }
   }
@@ -301,33 +478,46 @@ public final class Transport implements AutoCloseable {
   private HttpResponse<byte[]> attempt(HttpClient client, HttpRequest request, long deadlineNanos)
       throws ExecutionException, TimeoutException {
     // Avoid sendAsync: it completes on the common pool, which the application may saturate.
-    Future<HttpResponse<byte[]>> exchange =
-        executor.submit(() -> client.send(request, BodyHandlers.ofByteArray()));
+    return await(
+        executor.submit(() -> client.send(request, BodyHandlers.ofByteArray())), deadlineNanos);
+  }
+
+  /** Waits for the task, and cancels it at the deadline, an interrupt or an abort. */
+  private <T extends @Nullable Object> T await(Future<T> task, long deadlineNanos)
+      throws ExecutionException, TimeoutException {
+    awaited.put(Thread.currentThread(), task);
     try {
-      return exchange.get(deadlineNanos - System.nanoTime(), NANOSECONDS);
+      if (aborted.getCount() == 0) {
+        throw closed();
+      }
+      return task.get(deadlineNanos - System.nanoTime(), NANOSECONDS);
     } catch (InterruptedException e) {
       throw interrupted(e);
+    } catch (CancellationException e) {
+      throw closed();
     } finally {
-      exchange.cancel(true);
+      task.cancel(true);
+      awaited.remove(Thread.currentThread());
     }
   }
 
-  private String describeUrls() {
-    return urls.stream().map(url -> url + describeProxy(url)).collect(Collectors.joining(", "));
+  private static OttlaException closed() {
+    return OttlaException.of("closed", "The request was aborted because the client is closed.");
   }
 
-  /**
-   * Returns a message suffix with the HTTP proxy that the JVM selects for the URL; empty if there
-   * is none.
-   */
-  private static String describeProxy(String url) {
-    ProxySelector selector = ProxySelector.getDefault();
-    List<Proxy> proxies = selector == null ? List.of() : selector.select(URI.create(url));
-    return !proxies.isEmpty()
-            && proxies.get(0).type() == Proxy.Type.HTTP
-            && proxies.get(0).address() instanceof InetSocketAddress proxy
-        ? " through the proxy " + proxy.getHostString() + ":" + proxy.getPort()
-        : "";
+  /** Makes the requests in progress and all later ones fail with the code {@code closed}. */
+  public void abort() {
+    aborted.countDown();
+    awaited.values().forEach(task -> task.cancel(true));
+  }
+
+  /** Waits for up to the given time, and returns whether the transport has been aborted. */
+  public boolean awaitAbort(long timeoutNanos) throws InterruptedException {
+    return aborted.await(timeoutNanos, NANOSECONDS);
+  }
+
+  private String describeUrls() {
+    return urls.stream().map(proxies::describe).collect(Collectors.joining(", "));
   }
 
   /** Converts the failure of an exchange, or of waiting for one, to an {@link OttlaException}. */
@@ -344,7 +534,7 @@ public final class Transport implements AutoCloseable {
           "no_response", "Timed out waiting for a response from " + describeUrls() + ".", cause);
     }
     if (cause instanceof RejectedExecutionException) {
-      return OttlaException.of("closed", "The request was aborted because the client is closed.");
+      return closed();
     }
     Optional<String> trustFailure = Tls.describeTrustFailure(cause);
     if (trustFailure.isPresent()) {
@@ -383,11 +573,12 @@ public final class Transport implements AutoCloseable {
   }
 
   /**
-   * Closes the transport, waiting up to 500 ms for in-flight exchanges. On Java 21 and later, this
-   * also stops the HTTP client's selector thread, which would otherwise delay JVM exit by 300 ms.
+   * Aborts all requests, and waits up to 500 ms for them to end. On Java 21 and later, this also
+   * stops the HTTP client's selector thread, which would otherwise delay JVM exit by 300 ms.
    */
   @Override
   public void close() {
+    abort();
     List<HttpClient> clients = List.of(shortTimeoutClient, longTimeoutClient);
     if (longTimeoutClient instanceof AutoCloseable) {
       Thread closer =

@@ -89,7 +89,8 @@ class OttlaAdminTest {
   void doesNotRetrySentRequestOnAnotherNode() throws IOException {
     try (FakeServer otherServer = FakeServer.start();
         OttlaAdmin twoNodeAdmin = new OttlaAdmin(server.url() + "," + otherServer.url())) {
-      server.stub("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
+      server.stub(
+          "POST /cluster", 503, "{\"code\":\"not_committed\",\"retriable\":true,\"detail\":\"?\"}");
       otherServer.stub("GET /cluster", 200, "{\"clusters\":[]}");
 
       assertThatThrownBy(() -> twoNodeAdmin.createCluster("c1", Settings.NONE))
@@ -113,7 +114,8 @@ class OttlaAdminTest {
           200,
           "{\"clusters\":[]}",
           Map.of("Ottla-Node", otherServer.url().toString()));
-      otherServer.stub("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
+      otherServer.stub(
+          "POST /cluster", 503, "{\"code\":\"not_committed\",\"retriable\":true,\"detail\":\"?\"}");
 
       oneNodeAdmin.listClusters();
       oneNodeAdmin.listClusters();
@@ -340,9 +342,10 @@ class OttlaAdminTest {
   void requestIsResentToNextNodeOnlyIfFirstIsIsolated() throws IOException {
     try (FakeServer first = FakeServer.start();
         OttlaAdmin failingOver = new OttlaAdmin(first.url() + "," + server.url())) {
-      first.stub("GET /cluster/c1", 503, "{\"code\":\"no_leader\",\"isolated\":true}");
+      first.stub(
+          "GET /cluster/c1", 503, "{\"code\":\"no_leader\",\"retriable\":true,\"isolated\":true}");
       server.stub("GET /cluster/c1", 200, CLUSTER);
-      server.stub("GET /cluster/c2", 503, "{\"code\":\"not_committed\"}");
+      server.stub("GET /cluster/c2", 503, "{\"code\":\"not_committed\",\"retriable\":true}");
       first.stub("GET /cluster/c2", 200, CLUSTER);
 
       assertThat(failingOver.describeCluster("c1").name()).isEqualTo("c1");
@@ -354,7 +357,10 @@ class OttlaAdminTest {
   @Test
   void readinessIncludesReasonsWhenNotReady() {
     server.stub("GET /health/live", 200, "{\"status\":\"live\"}");
-    server.stub("GET /health/ready", 503, "{\"code\":\"not_ready\",\"reasons\":[\"a\",\"b\"]}");
+    server.stub(
+        "GET /health/ready",
+        503,
+        "{\"code\":\"not_ready\",\"retriable\":true,\"reasons\":[\"a\",\"b\"]}");
     server.stub("GET /health/ready", 200, "{\"status\":\"ready\"}");
 
     admin.checkLive();
@@ -368,7 +374,8 @@ class OttlaAdminTest {
     server.stub(
         "GET /topic/nope",
         404,
-        "{\"status\":404,\"code\":\"topic_not_found\",\"detail\":\"topic nope does not exist\"}");
+        "{\"status\":404,\"code\":\"topic_not_found\",\"retriable\":false,\"detail\":\"topic nope"
+            + " does not exist\"}");
 
     assertThatThrownBy(() -> admin.describeTopic(null, "nope"))
         .isInstanceOf(OttlaException.class)

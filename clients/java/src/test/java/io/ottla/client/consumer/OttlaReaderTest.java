@@ -26,7 +26,7 @@ class OttlaReaderTest {
   @BeforeEach
   void start() throws IOException {
     server = FakeServer.start();
-    reader = new OttlaReader(ServerAddress.of(server.url().toString()));
+    reader = new OttlaReader(ServerAddress.of(server.url().toString()), Duration.ZERO);
   }
 
   @AfterEach
@@ -74,7 +74,8 @@ class OttlaReaderTest {
         QUERY + "&consumer_id=4&cursor=abc&auto_commit=false", 200, response.replace("%s", "def"));
     server.stub("DELETE /consumer/4", 204, "");
 
-    GroupPage next = reader.poll(REQUEST, reader.join(REQUEST, "g1", "earliest"));
+    GroupPage first = reader.join(REQUEST, "g1", "earliest");
+    GroupPage next = reader.poll(REQUEST, first.consumerId(), first.cursor());
     reader.leave(next.consumerId());
 
     assertThat(next.cursor()).isEqualTo("def");
@@ -88,7 +89,8 @@ class OttlaReaderTest {
     server.stub(QUERY + "&group=g1&from=earliest&auto_commit=false", 200, response);
     server.stub(QUERY + "&consumer_id=4&auto_commit=false", 200, response);
 
-    reader.poll(REQUEST, reader.join(REQUEST, "g1", "earliest"));
+    GroupPage first = reader.join(REQUEST, "g1", "earliest");
+    reader.poll(REQUEST, first.consumerId(), first.cursor());
 
     assertThat(server.received().get(1).body()).isEqualTo("{\"cursor\":\"" + cursor + "\"}");
   }
@@ -101,6 +103,20 @@ class OttlaReaderTest {
         "{\"next_offset\":5,\"last_stable_offset\":5,\"end_offset\":5,\"events\":[]}");
 
     assertThat(reader.read(REQUEST, 2, "1700000000000").nextOffset()).isEqualTo(5);
+  }
+
+  @Test
+  void eachRecordOfATopicHasTheCursorAfterIt() {
+    String event =
+        "{\"topic\":\"liked\",\"partition\":0,\"uid\":\"u\",\"timestamp\":1,\"offset\":7,\"cursor\":\"c8\"}";
+    server.stub(
+        QUERY + "&partition=all&from=earliest&cursors=true",
+        200,
+        "{\"events\":[" + event + "],\"cursor\":\"c9\"}");
+
+    assertThat(reader.readTopic(REQUEST, "earliest", null).records())
+        .extracting(ConsumerRecord::cursor)
+        .containsExactly("c8");
   }
 
   @Test

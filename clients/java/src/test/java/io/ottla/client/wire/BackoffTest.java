@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.net.http.HttpHeaders;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BackoffTest {
   private static final Backoff BACKOFF =
@@ -21,15 +24,29 @@ class BackoffTest {
     }
   }
 
-  @Test
-  void honorsRetryAfterHeader() {
-    HttpHeaders headers = HttpHeaders.of(Map.of("Retry-After", List.of("3")), (a, b) -> true);
-    HttpHeaders dateHeaders =
-        HttpHeaders.of(Map.of("Retry-After", List.of("Mon, x")), (a, b) -> true);
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          3                             | 3
+          86400                         | 60
+          999999999999999999            | 60
+          Sun, 03 Jan 2027 12:00:07 GMT | 7
+          Mon, 04 Jan 2027 12:00:00 GMT | 60
+          Sat, 02 Jan 2027 12:00:00 GMT | 0
+          Mon, x                        | 0
+          -5                            | 0
+          NaN                           | 0
+          """)
+  void retryAfterLengthensTheDelayUpToOneMinute(String header, long seconds) {
+    HttpHeaders headers = HttpHeaders.of(Map.of("Retry-After", List.of(header)), (_, _) -> true);
+    Duration retryAfter = Response.parseRetryAfter(headers, Instant.parse("2027-01-03T12:00:00Z"));
+    var response = new Response("http://gateway", 429, headers, new byte[0], retryAfter);
 
-    assertThat(BACKOFF.delayNanos(1, new Response(503, headers, new byte[0])))
-        .isEqualTo(3_000_000_000L);
-    assertThat(BACKOFF.delayNanos(1, new Response(503, dateHeaders, new byte[0])))
-        .isLessThan(200_000_000L);
+    long delayNanos =
+        new Backoff(Duration.ZERO, Duration.ZERO).delayNanos(1, response.toException());
+
+    assertThat(Duration.ofNanos(delayNanos)).hasSeconds(seconds);
   }
 }

@@ -21,6 +21,7 @@ public final class FakeGroup {
   public final Set<Integer> revoking = new TreeSet<>();
   private final Map<Integer, Integer> endOffsets = new TreeMap<>();
   private final Map<Integer, Long> positions = new TreeMap<>();
+  private Set<Integer> announced = Set.of();
   private String offsetReset = "earliest";
 
   /** Installs the group's endpoints on the server and assigns all partitions to the member. */
@@ -48,13 +49,30 @@ public final class FakeGroup {
     positions.remove(partition);
   }
 
+  /** Assigns a partition in which another member has committed the offset. */
+  public synchronized void assign(int partition, long committedOffset) {
+    committed.put(partition, committedOffset);
+    assigned.add(partition);
+  }
+
+  /** Starts to revoke a partition, as if another member had joined. */
+  public synchronized void revoke(int partition) {
+    assigned.remove(partition);
+    revoking.add(partition);
+  }
+
+  /** Returns a copy of the committed offsets. */
+  public synchronized Map<Integer, Long> committedOffsets() {
+    return Map.copyOf(committed);
+  }
+
   private synchronized Reply createConsumer(RecordedRequest request) {
     offsetReset = (String) request.json().get("from");
     Map<String, Object> response = membership();
     return Reply.of(201, response);
   }
 
-  private synchronized Map<String, Object> membership() {
+  public synchronized Map<String, Object> membership() {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("consumer_id", 1);
     fields.put("assignment", toJson(assigned));
@@ -71,6 +89,9 @@ public final class FakeGroup {
   /** Returns up to {@code max_events} events and advances the positions. */
   public synchronized Reply poll(RecordedRequest request) {
     Map<String, Object> body = request.json();
+    // A poll releases the partitions that the previous one has announced.
+    revoking.removeAll(announced);
+    announced = Set.copyOf(revoking);
     positions.clear();
     if (body.get("cursor") instanceof String cursor) {
       positions.putAll(parseCursor(cursor));
@@ -169,7 +190,7 @@ public final class FakeGroup {
       return Reply.problem(409, "not_assigned", false, null);
     }
     change.run();
-    return Reply.of(200, Map.of());
+    return Reply.of(200, Map.of("committed", List.of()));
   }
 
   private synchronized Reply describeOffsets() {

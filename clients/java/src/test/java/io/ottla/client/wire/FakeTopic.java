@@ -73,7 +73,7 @@ public final class FakeTopic {
   private synchronized Reply commit(RecordedRequest request) {
     Object cursor = request.json().get("cursor");
     committed = cursor == null ? parseOffset(request) : Long.valueOf((String) cursor);
-    return Reply.of(200, Map.of());
+    return Reply.of(200, Map.of("committed", List.of()));
   }
 
   private synchronized Reply describeOffsets() {

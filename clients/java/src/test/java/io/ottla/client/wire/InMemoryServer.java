@@ -1,5 +1,6 @@
 package io.ottla.client.wire;
 
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.ByteArrayInputStream;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.zip.GZIPInputStream;
@@ -51,7 +53,7 @@ public final class InMemoryServer implements AutoCloseable {
    * @param body the decompressed body, decoded as UTF-8
    */
   public record RecordedRequest(
-      String method, URI target, boolean gzip, String rawBody, String body) {
+      String method, URI target, Headers headers, boolean gzip, String rawBody, String body) {
     @SuppressWarnings("unchecked")
     public Map<String, Object> json() {
       return (Map<String, Object>) Json.read(body.getBytes(StandardCharsets.UTF_8));
@@ -77,6 +79,20 @@ public final class InMemoryServer implements AutoCloseable {
 
     public static Reply disconnect() {
       return of(0, null);
+    }
+
+    /** Returns a gateway's own error page. */
+    public static Reply fromGateway(int status) {
+      return new Reply(
+          status,
+          Map.of("Content-Type", "text/html"),
+          "<h1>Error</h1>".getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Blocks until the server is closed, like a server that does not respond. */
+    public static Reply never() throws InterruptedException {
+      new CountDownLatch(1).await();
+      return disconnect();
     }
 
     public static Reply problem(int status, String code, Boolean retriable, Boolean mayBeAppended) {
@@ -143,6 +159,7 @@ public final class InMemoryServer implements AutoCloseable {
           new RecordedRequest(
               exchange.getRequestMethod(),
               exchange.getRequestURI(),
+              exchange.getRequestHeaders(),
               gzip,
               new String(rawBody, StandardCharsets.ISO_8859_1),
               new String(body, StandardCharsets.UTF_8));
@@ -239,8 +256,8 @@ public final class InMemoryServer implements AutoCloseable {
       return;
     }
     byte[] body = reply.json() instanceof byte[] bytes ? bytes : Json.write(reply.json());
-    reply.headers().forEach(exchange.getResponseHeaders()::add);
-    exchange.getResponseHeaders().add("Content-Type", "application/json");
+    exchange.getResponseHeaders().set("Content-Type", "application/json");
+    reply.headers().forEach(exchange.getResponseHeaders()::set);
     exchange.sendResponseHeaders(reply.status(), body.length == 0 ? -1 : body.length);
     exchange.getResponseBody().write(body);
   }

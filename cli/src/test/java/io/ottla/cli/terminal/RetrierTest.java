@@ -1,9 +1,8 @@
-package io.ottla.cli.consume;
+package io.ottla.cli.terminal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cli.terminal.Console;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.testkit.FakeServer;
@@ -14,6 +13,7 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -36,7 +36,7 @@ class RetrierTest {
     try (FakeServer runningServer = FakeServer.start();
         OttlaAdmin unreachable = new OttlaAdmin(url);
         OttlaAdmin reachable = new OttlaAdmin(runningServer.url().toString())) {
-      runningServer.stub("GET /health/ready", 200, "{}");
+      runningServer.stub("GET /health/ready", 200, "{\"status\":\"ready\"}");
       AtomicInteger attempts = new AtomicInteger();
 
       boolean ready =
@@ -83,9 +83,9 @@ class RetrierTest {
   void doesNotRetryAfterStop() throws IOException {
     try (OttlaAdmin admin = new OttlaAdmin(stoppedServerUrl())) {
       Retrier retrier = new Retrier(console, Duration.ofHours(1), Duration.ZERO);
-      retrier.cancel();
 
-      assertThatThrownBy(() -> retrier.call(admin::readiness)).isInstanceOf(OttlaException.class);
+      assertThatThrownBy(() -> retrier.call(admin::readiness, new CountDownLatch(0)))
+          .isInstanceOf(OttlaException.class);
     }
   }
 }

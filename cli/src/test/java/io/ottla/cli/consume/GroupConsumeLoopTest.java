@@ -1,0 +1,142 @@
+package io.ottla.cli.consume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.Retrier;
+import io.ottla.client.ServerAddress;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.consumer.OttlaReader;
+import io.ottla.client.consumer.ReadRequest;
+import io.ottla.testkit.FakeServer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests a member whose output blocks at the second event. Each event is large enough for a flush.
+ */
+class GroupConsumeLoopTest {
+  private static final String POLL = "GET /events?topic=t&max_events=9&max_bytes=9&wait_ms=0";
+  private static final String HEARTBEAT = "POST /consumer/9/heartbeat";
+  private static final String BOTH =
+      "\"assignment\":[{\"topic\":\"t\",\"partition\":0},{\"topic\":\"t\",\"partition\":1}]";
+  private static final String SECOND = "\"assignment\":[{\"topic\":\"t\",\"partition\":1}]";
+
+  private FakeServer server;
+
+  @BeforeEach
+  void start() throws IOException {
+    server = FakeServer.start();
+    server.stub(POLL + "&group=g&from=earliest&auto_commit=false", 200, page(BOTH, 0));
+    server.stub(HEARTBEAT, 200, "{" + BOTH + "}");
+    server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    server.stub("DELETE /consumer/9", 204, "");
+    server.stub(
+        "GET /group/g",
+        200,
+        """
+        {"group":"g","cluster":"c","state":"stable","generation":1,"members":[],"partitions":[],
+        "lag":0,"offsets_topic":"o","offsets_partition":0}
+        """);
+  }
+
+  @AfterEach
+  void stop() {
+    server.close();
+  }
+
+  private static String event(int partition, int offset) {
+    return "{\"topic\":\"t\",\"partition\":%d,\"offset\":%d,\"uid\":\"u\",\"timestamp\":1,\"value\":\"%s\"}"
+        .formatted(partition, offset, "x".repeat(10_000));
+  }
+
+  /** Returns a page with offsets 0 to 2 of a partition. */
+  private static String page(String assignment, int partition) {
+    String events =
+        IntStream.range(0, 3)
+            .mapToObj(offset -> event(partition, offset))
+            .collect(Collectors.joining(","));
+    return "{\"consumer_id\":9,\"cursor\":\"c\"," + assignment + ",\"events\":[" + events + "]}";
+  }
+
+  /** Prints a number of events as {@code PARTITION:OFFSET}, and returns the output. */
+  private String consume(int count, Runnable whileBlocked) throws InterruptedException {
+    var out =
+        new ByteArrayOutputStream() {
+          @Override
+          public synchronized void write(byte[] bytes, int offset, int length) {
+            if (toString(StandardCharsets.UTF_8).equals("0:0 ")) {
+              whileBlocked.run();
+            }
+            super.write(bytes, offset, length);
+          }
+        };
+    var console =
+        new Console(
+            InputStream.nullInputStream(), out, OutputStream.nullOutputStream(), Map.of(), "");
+    var printer = new Printer(console, EventFormat.parse("%p:%o ", new byte[0]), count, _ -> true);
+    var request = new ReadRequest(null, "t", 9, 9, Duration.ZERO);
+    var address = ServerAddress.of(server.url().toString());
+    try (var reader = new OttlaReader(address, Duration.ZERO);
+        var admin = new OttlaAdmin(address)) {
+      new GroupConsumeLoop(
+              reader,
+              admin,
+              request,
+              Retrier.withoutTimeout(console),
+              printer,
+              console,
+              Duration.ofMillis(20))
+          .run("g", "earliest", null);
+    }
+    return out.toString(StandardCharsets.UTF_8);
+  }
+
+  private List<String> commits() {
+    return server.received().stream()
+        .filter(request -> request.request().equals("POST /offset"))
+        .map(FakeServer.RecordedRequest::body)
+        .toList();
+  }
+
+  private long heartbeatCount() {
+    return server.requests().stream().filter(HEARTBEAT::equals).count();
+  }
+
+  @Test
+  void writtenEventsAreCommittedWhileTheOutputBlocks() throws InterruptedException {
+    String output = consume(3, () -> await().until(() -> !commits().isEmpty()));
+
+    assertThat(output).isEqualTo("0:0 0:1 0:2 ");
+    assertThat(commits().getFirst()).contains("\"offset\":1");
+    assertThat(commits().getLast()).contains("\"offset\":3");
+  }
+
+  @Test
+  void lostPartitionIsNotPrintedFurtherAndTheNextPollHasNoCursor() throws InterruptedException {
+    server.stub(POLL + "&consumer_id=9&auto_commit=false", 200, page(SECOND, 1));
+
+    String output =
+        consume(
+            5,
+            () -> {
+              server.stub(HEARTBEAT, 200, _ -> "{" + SECOND + "}");
+              long count = heartbeatCount();
+              await().until(() -> heartbeatCount() >= count + 2);
+            });
+
+    assertThat(output).isEqualTo("0:0 0:1 1:0 1:1 1:2 ");
+  }
+}
