@@ -1,4 +1,13 @@
 import io.ottla.client.ServerAddress;
+import java.util.stream.Stream;
+import java.util.concurrent.CompletionException;
+import java.util.Random;
+import java.util.Optional;
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import io.ottla.client.producer.ProducerConfig;
+import io.ottla.client.producer.OttlaProducer;
+import io.ottla.client.OttlaException;
 import io.ottla.client.consumer.ConsumerConfig;
 import io.ottla.client.consumer.ConsumerRecord;
 import io.ottla.client.consumer.Job;
@@ -17,15 +26,34 @@ import sun.misc.Signal;
 
 /** The Java program that contract.test.mjs runs. That file describes its arguments and output. */
 public final class ContractClient {
-  private static final String URL = System.getenv("OTTLA_URL");
+  private static final ServerAddress SERVER = server();
   private static final CompletableFuture<Void> STOPPED = new CompletableFuture<>();
 
   public static void main(String[] arguments) throws Exception {
     switch (arguments[0]) {
       case "work" -> work(arguments[1], Integer.parseInt(arguments[3]));
       case "consume" -> consume(arguments[1]);
+      case "publish" -> publish(arguments[1], Integer.parseInt(arguments[3]));
       default -> read(arguments[1]);
     }
+  }
+
+  private static ServerAddress server() {
+    ServerAddress server = ServerAddress.of(System.getenv("OTTLA_URL"));
+    String tokenPath = System.getenv("TOKEN_PATH");
+    return tokenPath == null ? server : server.withTokenSupplier(() -> readToken(tokenPath));
+  }
+
+  private static String readToken(String path) {
+    try {
+      return Files.readString(Path.of(path));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Optional<Duration> duration(String variable) {
+    return Optional.ofNullable(System.getenv(variable)).map(Long::valueOf).map(Duration::ofMillis);
   }
 
   /** Runs the action on the first SIGTERM, and interrupts the calling thread on the second. */
@@ -43,25 +71,43 @@ public final class ContractClient {
   }
 
   private static void work(String queue, int concurrency) {
-    OttlaWorker worker = OttlaWorker.of(URL, queue).concurrency(concurrency);
+    OttlaWorker worker = OttlaWorker.of(SERVER, queue).concurrency(concurrency);
     onSigterm(worker::close);
     worker.run(ContractClient::handleJob);
   }
 
   private static void consume(String topic) throws Exception {
-    try (var consumer = new OttlaConsumer(ConsumerConfig.builder(URL).group(topic).build())) {
+    var config = ConsumerConfig.builder(SERVER).group(topic);
+    duration("SESSION_TIMEOUT_MS").ifPresent(config::sessionTimeout);
+    try (var consumer = new OttlaConsumer(config.build())) {
       onSigterm(consumer::wakeup);
       consumer.subscribe(topic);
-      while (true) {
-        for (ConsumerRecord event : consumer.poll(Duration.ofSeconds(10))) {
-          handle(event, 1);
-        }
-      }
+      consumer.run(event -> handle(event, 1));
     }
   }
 
+  private static void publish(String topic, int count) {
+    var config = ProducerConfig.builder(SERVER);
+    duration("TIMEOUT_MS").ifPresent(config::deliveryTimeout);
+    try (var producer = new OttlaProducer(config.build())) {
+      onSigterm(() -> producer.close(Duration.ZERO));
+      var random = new Random(0);
+      var sends = Stream.generate(() -> producer.send(randomRecord(topic, random))).limit(count);
+      CompletableFuture.allOf(sends.toArray(CompletableFuture<?>[]::new)).join();
+      System.out.println("stored");
+    } catch (CompletionException e) {
+      System.out.println("failed " + ((OttlaException) e.getCause()).code());
+    }
+  }
+
+  /** Returns a record of 4,000 bytes that compression does not make small. */
+  private static ProducerRecord randomRecord(String topic, Random random) {
+    int[] letters = random.ints(3_998, 'a', 'z' + 1).toArray();
+    return ProducerRecord.ofJson(topic, null, '"' + new String(letters, 0, letters.length) + '"');
+  }
+
   private static void read(String topic) throws Exception {
-    try (var reader = new OttlaReader(ServerAddress.of(URL))) {
+    try (var reader = new OttlaReader(SERVER)) {
       var request = new ReadRequest(null, topic, 500, 1_000_000, Duration.ZERO);
       for (ConsumerRecord event : reader.read(request, 0, "earliest").records()) {
         handle(event, 1);
@@ -95,6 +141,7 @@ public final class ContractClient {
       case "retry-soon" -> throw new OttlaWorker.RetryLater(Duration.ofMillis(1), "busy");
       case "retry-in-20-days" -> throw new OttlaWorker.RetryLater(Duration.ofDays(20), "busy");
       case "postpone" -> throw new OttlaWorker.Postpone(Duration.ofHours(1), "busy");
+      case "slow" -> Thread.sleep(250);
       case "wait" -> {
         while (!Files.exists(Path.of(System.getenv("FINISH_FILE")))) {
           Thread.sleep(50);

@@ -40,7 +40,8 @@ const clients = {
   CLI: {
     command(mode, name, handler, concurrency) {
       const program = handler === 'handle' ? ['sh', 'contract-command.sh'] : [handler];
-      if (mode === 'publish') return ['sh', '-c', `printf '%04000d\\n' $(seq ${concurrency}) | ottla produce ${name} && echo stored`];
+      const produce = `ottla produce ${name} --compression none`;
+      if (mode === 'publish') return ['sh', '-c', `printf '%04000d\\n' $(seq ${concurrency}) | ${produce} && echo stored`];
       if (mode === 'work') return ['ottla', 'work', name, '--concurrency', concurrency, '--postpone', '1h', '--', ...program];
       return ['ottla', 'consume', name, '--follow', '--format', 'start %o 1\\n%v\\n', ...(mode === 'consume' ? ['--group', name] : [])];
     },
@@ -625,7 +626,7 @@ const cases = {
   async 'expiring-token'({ t, client, name, startSecuredServer }) {
     const fixture = await Fixture.create(t, await startSecuredServer(), client, name);
     const issueToken = async () => writeFileSync(`${name}.token`, (await fixture.server.request('/token', { name, role: 'operator' })).token);
-    fixture.variables = { TOKEN_PATH: `${name}.token` };
+    fixture.variables = { TOKEN_PATH: `${name}.token`, OTTLA_ACCESS_TOKEN_FILE: `${name}.token` };
     await issueToken();
     const worker = await fixture.startWorker(['wait', 'ok']);
     await worker.awaitCalls(1);
@@ -693,6 +694,33 @@ const cases = {
     assert.ok(committed < 400, 'The consumer committed only at the end of its page.');
     await consumer.awaitCalls(committed);
     assert.ok(consumer.calls.length < 400);
+  },
+
+  async 'slow-output'(fixture) {
+    const { server, name } = fixture;
+    const events = [0, 1].flatMap((partition) => Array(200).fill({ partition, value: 'x'.repeat(2000) }));
+    const committed = async () => {
+      const { partitions } = await server.request(`/offset?group=${name}&topic=${name}`);
+      return partitions.reduce((sum, partition) => sum + (partition.committed ?? 0), 0);
+    };
+    await server.request(`/topic/${name}`, { partitions: 2 }, 'PATCH');
+    await server.request('/events', { topic: name, events });
+    const consumer = fixture.start('consume');
+    consumer.child.stdout.pause();
+    await until(async () => (await committed()) > 0);
+    assert.ok((await committed()) < 400);
+
+    const poll = await joinGroup(fixture);
+    const heartbeats = () => fixture.proxy.requests.filter((request) => request.includes('/heartbeat')).length;
+    const heartbeatsBefore = heartbeats();
+    await until(() => heartbeats() >= heartbeatsBefore + 2);
+    consumer.child.stdout.resume();
+    await until(async () => (await poll()).assignment.length === 1);
+    consumer.child.kill('SIGTERM');
+    await consumer.exitCode;
+
+    assert.ok(consumer.calls.length < 400, 'The consumer finished its page.');
+    assert.equal(await committed(), consumer.calls.length);
   },
 
   async 'publish-deadline'(fixture) {
