@@ -1,13 +1,21 @@
+import { isBinary, toBase64 } from './json.js';
+
 /** An event to publish. The field names match the HTTP API. @stable */
 export interface NewEvent {
   /** 1 to 256 bytes. Prevents duplicates across calls, within the deduplication window. The client's own retries need no id. */
   id?: string;
-  /** Events with the same key go to the same partition, which preserves their order. Only a key with a schema may be other JSON. */
+  /**
+   * Text or bytes. Events with the same key go to the same partition, which preserves their order. Only a key with a schema may be other
+   * JSON.
+   */
   key?: string | number | boolean | object | null;
   key_base64?: string;
   /** The registered schema with which the server encodes `key`, or has decoded it. */
   key_schema_id?: number;
-  /** Any value that `JSON.stringify` accepts. `null` is a tombstone, which deletes its key from a compacted topic. */
+  /**
+   * A JSON value, or bytes such as a `Buffer`. `null` is a tombstone, which deletes its key from a compacted topic. A part that JSON cannot
+   * represent, such as `NaN`, an invalid date or a `Map`, is a `TypeError`.
+   */
   value?: unknown;
   /** Text to store verbatim, such as a `rawValue`. An alternative to `value`. */
   value_text?: string;
@@ -40,8 +48,26 @@ export interface StoredEvent<T = unknown> extends NewEvent {
   readonly rawValue: string | undefined;
 }
 
+/** An event of a stream or a page. @stable */
+export interface StreamEvent<T = unknown> extends StoredEvent<T> {
+  /** The position after this event, at which `read` or `stream` can continue. */
+  cursor: string;
+}
+
 /** The position of a published event. `repeated` is true if an earlier request had appended an event with its id. @stable */
 export type Receipt = { cluster: string; partition: number; offset: number; repeated: boolean };
+
+/** Returns the event with a binary key or value in the field that the API has for it. */
+export function encodeBytes<E extends NewEvent>(event: E): E {
+  let encoded = event;
+  for (const field of ['key', 'value'] as const) {
+    const bytes = event?.[field];
+    if (!isBinary(bytes)) continue;
+    if (event[`${field}_base64`] != null) throw new TypeError(`An event cannot have both ${field} and ${field}_base64.`);
+    encoded = { ...encoded, [field]: undefined, [`${field}_base64`]: toBase64(bytes) };
+  }
+  return encoded;
+}
 
 /** Returns the last value of a header, if it is text. */
 export function headerOf(event: NewEvent, name: string): string | undefined {

@@ -1,5 +1,6 @@
 import type { StoredEvent } from './events.js';
 import type { TransactionEvent } from './transaction.js';
+import type { CallOptions } from './transport.js';
 
 /** An event that a queue has leased to this worker. @stable */
 export interface Job<T = unknown> extends StoredEvent<T> {
@@ -16,7 +17,7 @@ export interface Job<T = unknown> extends StoredEvent<T> {
    *
    * @throws OttlaError for example with the code `lease_lost`
    */
-  acceptWith(events: TransactionEvent[]): Promise<void>;
+  acceptWith(events: TransactionEvent[], options?: CallOptions): Promise<void>;
 }
 
 /** Thrown by a queue handler to dead-letter its event without further retries. @stable */

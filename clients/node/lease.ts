@@ -1,18 +1,22 @@
+import type { Request } from './endpoint.js';
+import { OttlaError } from './errors.js';
+import type { Shutdown } from './shutdown.js';
 import { TimeLimit } from './time-limit.js';
 import { commitTransaction, type TransactionEvent } from './transaction.js';
-import { OttlaError, type Transport } from './transport.js';
+import type { CallOptions, Transport } from './transport.js';
 
 export type AckResponse = { lost: string[]; lease_ms: number; time_limit_ms?: number };
 
-/** Sends the requests of one queue. */
+/** What the loops and leases of one worker share. */
 export class QueueClient {
   constructor(
     readonly transport: Transport,
     readonly name: string,
+    readonly shutdown: Shutdown,
   ) {}
 
-  post<R>(action: 'take' | 'ack', fields: object, signal?: AbortSignal): Promise<R> {
-    return this.transport.request<R>('POST', this.transport.path(['queue', this.name, action]), fields, signal);
+  request(action: 'take' | 'ack', body: object): Request {
+    return { method: 'POST', path: this.transport.path(['queue', this.name, action]), body, expects: 'lost' };
   }
 }
 
@@ -55,8 +59,10 @@ export class Lease {
     timeLimit.set(timeLimitMs);
     this.#timeLimitMs = timeLimitMs;
     let working = true;
+    let renewal: AbortController | undefined;
     const renewAndReschedule = async () => {
-      const isLost = await this.#renew();
+      renewal = new AbortController();
+      const isLost = await this.#renew(renewal.signal);
       if (!working || this.#accepted) return;
       timeLimit.set(this.#timeLimitMs);
       // A renewal also reports a loss if this worker's own transaction has ended the lease.
@@ -66,11 +72,12 @@ export class Lease {
     let renewalTimer = setTimeout(renewAndReschedule, this.#durationMs / 3);
     try {
       // If the handler has not awaited its transaction, a plain accept could overtake it and lose its events.
-      const finished = work().then(() => this.#transaction);
-      if ((await Promise.race([finished, timeLimit.exceeded])) === 'exceeded') this.#markTimedOut();
+      const finish = () => Promise.race([work().then(() => this.#transaction), timeLimit.exceeded]);
+      if ((await this.#queue.shutdown.duringHandler(finish)) === 'exceeded') this.#markTimedOut();
     } finally {
       working = false;
       clearTimeout(renewalTimer);
+      renewal?.abort();
       timeLimit.set(undefined);
       // A blocked event loop prevents renewals, and an accept does not reveal that another worker has finished the event.
       if (!this.lost.aborted && !this.#accepted && this.#hasExpired() && (await this.#renew())) this.markLost();
@@ -78,11 +85,11 @@ export class Lease {
   }
 
   /** See `Job.acceptWith`. */
-  async acceptWith(events: TransactionEvent[]): Promise<void> {
-    if (!Array.isArray(events)) throw new TypeError('The events must be an array.');
+  async acceptWith(events: TransactionEvent[], options?: CallOptions): Promise<void> {
     if (this.#accepted || this.#transaction) throw new Error('The job has already been accepted.');
     if (this.lost.aborted) throw new OttlaError({ code: 'lease_lost', detail: 'The lease was lost.', may_be_appended: false });
-    this.#transaction = commitTransaction(this.#queue.transport, { queue: this.#queue.name, accept: this.token, events });
+    const { transport, name } = this.#queue;
+    this.#transaction = commitTransaction(transport, { queue: name, accept: this.token, events }, transport.call(options));
     try {
       await this.#transaction;
       this.#accepted = true;
@@ -111,9 +118,11 @@ export class Lease {
    * Resolves to whether the server reports the lease as lost. Tries twice. The first timeout is short, so that an unresponsive node or
    * connection does not use up the lease.
    */
-  async #renew(): Promise<boolean> {
+  async #renew(signal?: AbortSignal): Promise<boolean> {
+    const { transport, shutdown } = this.#queue;
     const sentAtMs = performance.now();
-    const send = (timeoutMs: number) => this.#queue.post<AckResponse>('ack', { renew: this.token }, AbortSignal.timeout(timeoutMs));
+    const request = this.#queue.request('ack', { renew: this.token });
+    const send = (timeoutMs: number) => transport.sendOnce<AckResponse>({ ...request, timeoutMs }, { deadline: shutdown.deadline, signal });
     const firstTimeoutMs = Math.ceil(this.#durationMs / 3);
     try {
       const response = await send(firstTimeoutMs).catch(() => send(2 * firstTimeoutMs));
@@ -122,7 +131,7 @@ export class Lease {
       this.#renewedAtMs = sentAtMs;
       this.#durationMs = response.lease_ms;
     } catch (error) {
-      this.#queue.transport.warn(`Lease renewal failed: ${this.label}: ${error}`);
+      if (!signal?.aborted) transport.warn(`Lease renewal failed: ${this.label}: ${error}`);
     }
     return false;
   }

@@ -1,30 +1,34 @@
-// A dependency-free client for the Ottla HTTP API, for Node 20 and later. See docs/clients.md.
-import { consume, type ConsumeOptions, transform, type Transformer } from './consumer.js';
-import type { NewEvent, Receipt, StoredEvent } from './events.js';
+// A client for the Ottla HTTP API, for Node 20 and later. See docs/clients.md.
+import { consume, transform, type Transformer } from './consumer.js';
+import type { NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
 import type { Handler } from './handler.js';
 import type { Job } from './job.js';
 import { Jobs } from './jobs.js';
+import type { ConsumeOptions } from './member.js';
 import { Producer, type ProducerOptions } from './producer.js';
 import { type Page, type PageOptions, read, stream, type StreamOptions } from './reader.js';
 import type * as types from './resource-types.js';
 import { Resources, Topics, Webhooks } from './resources.js';
 import { TRANSACTIONS, withSequence } from './sequence.js';
 import { commitTransaction, type TransactionEvent, type TransactionReceipt } from './transaction.js';
-import { type Options, Transport } from './transport.js';
+import { type CallOptions, type Options, signalOf, Transport } from './transport.js';
 import { work, type WorkOptions } from './worker.js';
 
-export type { ConsumeOptions, Transformer } from './consumer.js';
-export type { NewEvent, Receipt, StoredEvent } from './events.js';
+export type { Transformer } from './consumer.js';
+export { OttlaError } from './errors.js';
+export type { NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
 export type { Handler } from './handler.js';
 export { type Job, Postpone, Rejected, RetryLater } from './job.js';
 export type { ClearedKey, Jobs } from './jobs.js';
+export type { ConsumeOptions } from './member.js';
 export { Producer, type ProducerOptions } from './producer.js';
 export type { Page, PageOptions, ReadOptions, StreamOptions } from './reader.js';
 export type * from './resource-types.js';
 export type { AttemptConditions, ResentEvents, Resources, TimeRange, Topics, WebhookConditions, Webhooks } from './resources.js';
+export type { TokenSupplier } from './tokens.js';
 export { type TraceContext, traceContextOf, withTraceContext } from './trace.js';
 export type { TransactionEvent, TransactionReceipt } from './transaction.js';
-export { type Options, OttlaError } from './transport.js';
+export type { CallOptions, Options } from './transport.js';
 export type { WorkOptions } from './worker.js';
 
 /** A client for one deployment. It does not need to be closed. @stable */
@@ -43,7 +47,8 @@ export class Ottla {
 
   /**
    * @param urls the server URL, or comma-separated node URLs; after a retriable error, the client switches to the next one
-   * @throws TypeError if a URL or the token is malformed
+   * @throws TypeError if a URL, the token or a proxy's environment variable is malformed
+   * @throws RangeError if `timeoutMs` is not positive
    */
   constructor(urls: string, options: Options = {}) {
     this.#transport = new Transport(urls, options);
@@ -57,21 +62,24 @@ export class Ottla {
   /**
    * Publishes one event, and resolves when it is committed. Concurrent calls are not ordered.
    *
-   * @throws OttlaError on a non-retriable error, or when `retryMs` has elapsed
+   * @throws OttlaError on a non-retriable error, or when `timeoutMs` has elapsed
+   * @throws TypeError if JSON cannot represent the event
    */
-  async publish(topic: string, event: NewEvent): Promise<Receipt> {
-    return new Producer(this.#transport, topic, { batchBytes: 0 }).send(event);
+  async publish(topic: string, event: NewEvent, options: CallOptions = {}): Promise<Receipt> {
+    return new Producer(this.#transport, topic, { batchBytes: 0, signal: signalOf(options) }, { logsFailures: false }).send(event);
   }
 
   /**
    * Publishes up to 4 MiB of events to topics of one cluster atomically.
    *
    * @param options.id an idempotency key of 1 to 256 printable ASCII characters, which also prevents duplicates across calls
-   * @throws OttlaError on a non-retriable error, or when `retryMs` has elapsed
+   * @throws OttlaError on a non-retriable error, or when `timeoutMs` has elapsed
+   * @throws TypeError if JSON cannot represent an event
    */
-  transaction(events: TransactionEvent[], options: { id?: string } = {}): Promise<TransactionReceipt> {
-    if (options.id != null) return commitTransaction(this.#transport, { events }, options.id);
-    return withSequence(TRANSACTIONS, (sequence) => commitTransaction(this.#transport, { ...sequence, events }));
+  async transaction(events: TransactionEvent[], options: CallOptions & { id?: string } = {}): Promise<TransactionReceipt> {
+    const call = this.#transport.call(options);
+    if (options.id != null) return commitTransaction(this.#transport, { events }, call, options.id);
+    return withSequence(TRANSACTIONS, (sequence) => commitTransaction(this.#transport, { ...sequence, events }, call));
   }
 
   /** Creates a batching producer for a topic. */
@@ -81,7 +89,8 @@ export class Ottla {
 
   /**
    * Consumes a topic as a member of a group, until `options.signal` aborts. Events are handled one at a time, at least once: an offset is
-   * committed only after its handler has completed.
+   * committed only after its handler has completed, at the end of a page and every five seconds. No handler starts for a partition that the
+   * member has lost, or after its session has expired.
    *
    * If the handler throws, the member leaves the group and the call rejects with that error. The group resumes at the failed event.
    *
@@ -122,14 +131,14 @@ export class Ottla {
    *
    * @throws OttlaError on a non-retriable error
    */
-  stream<T>(topic: string, options: StreamOptions = {}): AsyncGenerator<StoredEvent<T>, void> {
+  stream<T>(topic: string, options: StreamOptions = {}): AsyncGenerator<StreamEvent<T>, void> {
     return stream(this.#transport, topic, options);
   }
 
   /**
-   * Reads one page of all partitions. Pass its `cursor` to the next call, or to `stream`.
+   * Reads one page of all partitions. Pass its `cursor`, or that of an event, to the next call, or to `stream`.
    *
-   * @throws OttlaError on a non-retriable error, or when `retryMs` has elapsed
+   * @throws OttlaError on a non-retriable error, or when `waitMs` and `timeoutMs` have elapsed
    */
   read<T>(topic: string, options: PageOptions = {}): Promise<Page<T>> {
     return read(this.#transport, topic, options);
@@ -142,16 +151,18 @@ export class Ottla {
    * @throws OttlaError if the manifest is invalid, or could delete data and `force` is not set
    * @experimental
    */
-  apply(yaml: string, { dryRun = false, force = false } = {}): Promise<types.ManifestChanges> {
-    return this.#transport.sendIdempotent('POST', ['manifest'], { yaml, dry_run: dryRun, force: force });
+  async apply(yaml: string, options: CallOptions & { dryRun?: boolean; force?: boolean } = {}): Promise<types.ManifestChanges> {
+    const { dryRun: dry_run = false, force = false } = options;
+    const request = { method: 'POST', path: this.#transport.path(['manifest']), body: { yaml, dry_run, force }, expects: 'changes' };
+    return this.#transport.send(request, this.#transport.call(options));
   }
 
   /**
    * Sends an API request without retries, and returns the parsed response. A string body is sent verbatim.
    *
-   * @throws OttlaError on an error response, a network failure, or a timeout after 30 s
+   * @throws OttlaError on an error response, a network failure, or a timeout after at most 30 s
    */
-  request<T = unknown>(method: string, path: string, body?: object | string, signal?: AbortSignal): Promise<T> {
-    return this.#transport.request(method, path, body, signal);
+  async request<T = unknown>(method: string, path: string, body?: object | string, options: CallOptions = {}): Promise<T> {
+    return this.#transport.sendOnce({ method, path, body, expects: () => true }, this.#transport.call(options));
   }
 }

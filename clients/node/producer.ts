@@ -1,8 +1,11 @@
-import type { NewEvent, Receipt } from './events.js';
+import { type Cancel, schedule } from './deadline.js';
+import { copyError, OttlaError, PartlyCommitted, type Problem } from './errors.js';
+import { encodeBytes, type NewEvent, type Receipt } from './events.js';
+import { toJson } from './json.js';
 import { ANY_PARTITION, type Lane, Lanes, type Route, type Routed } from './lanes.js';
 import { type Sequence, withSequence } from './sequence.js';
 import { addTraceContext, currentTraceContext } from './trace.js';
-import { copyError, OttlaError, PartlyCommitted, type Problem, type Transport } from './transport.js';
+import { type Call, type Send, signalOf, type Transport } from './transport.js';
 
 /** @stable */
 export interface ProducerOptions {
@@ -12,6 +15,8 @@ export interface ProducerOptions {
   batchBytes?: number;
   /** The maximum total JSON size of unacknowledged events, in bytes. Default: 8 MiB. */
   bufferBytes?: number;
+  /** Cancels all incomplete and later sends, which reject with the signal's reason. Events that were already sent may still be stored. */
+  signal?: AbortSignal;
 }
 
 type TopicResponse = { partitions: number; schema_validation?: string };
@@ -38,37 +43,49 @@ export class Producer {
   readonly #transport: Transport;
   readonly #topic: string;
   readonly #path: string;
-  readonly #limits: Required<ProducerOptions>;
+  readonly #limits: { lingerMs: number; batchBytes: number; bufferBytes: number };
+  readonly #signal: AbortSignal | undefined;
+  /** The kinds of failures that have been logged. Undefined if the caller awaits its send, so that none needs to be. */
+  readonly #loggedCodes: Set<string> | undefined;
   readonly #lanes = new Lanes<PendingEvent>();
   /** The pending flushes, oldest first. Each waits for the events below its number. */
   readonly #flushes: { number: number; resolve(): void }[] = [];
   #sentCount = 0;
   #bufferedBytes = 0;
-  #lingerTimer: ReturnType<typeof setTimeout> | undefined;
+  #cancelLinger: Cancel | undefined;
   #partitionCount = 1;
   #partitionCountExpiresAtMs = -Infinity;
 
   /** Use `Ottla.producer` to create a producer. @internal */
-  constructor(transport: Transport, topic: string, { lingerMs = 5, batchBytes = 256 << 10, bufferBytes = 8 << 20 }: ProducerOptions = {}) {
+  constructor(transport: Transport, topic: string, options: ProducerOptions, { logsFailures = true } = {}) {
+    const { lingerMs = 5, batchBytes = 256 << 10, bufferBytes = 8 << 20 } = options;
     this.#transport = transport;
     this.#topic = topic;
     // A batch mixes callers, so its events must not get the trace headers that an instrumented `fetch` adds to the request.
     this.#path = transport.path(['events'], { topic, trace: batchBytes > 0 ? false : undefined });
     this.#limits = { lingerMs, batchBytes, bufferBytes };
+    for (const [name, limit] of Object.entries(this.#limits)) {
+      if (!Number.isFinite(limit) || limit < 0) throw new RangeError(`${name} must be a finite number of at least 0, not ${limit}.`);
+    }
+    this.#signal = signalOf(options);
+    this.#loggedCodes = logsFailures ? new Set() : undefined;
   }
 
   /**
-   * Queues an event. The promise resolves when the event is committed, or rejects with an `OttlaError`.
-   * If the buffer is full, throws `buffer_full` synchronously, so that later events cannot be sent first. Await `flush`, then retry.
+   * Queues an event. The promise resolves when the event is committed, or rejects with an `OttlaError`. The first failure with each code is
+   * also logged. A batch has the deadline of its newest event, which starts at the end of that event's linger.
+   *
+   * @throws OttlaError `buffer_full`, synchronously, so that later events cannot be sent first. Await `flush`, then retry
+   * @throws TypeError if JSON cannot represent the event
    */
   send(event: NewEvent): Promise<Receipt> {
-    const traced = addTraceContext(event, currentTraceContext(this.#transport.options.traceContext));
-    const json = JSON.stringify({ ...traced, id: event.id ?? undefined, partition: event.partition ?? undefined });
+    const traced = addTraceContext(encodeBytes(event), currentTraceContext(this.#transport.options.traceContext));
+    const json = toJson({ ...traced, id: event.id ?? undefined, partition: event.partition ?? undefined });
     const sizeBytes = new TextEncoder().encode(json).length;
     if (this.#bufferedBytes > 0 && this.#bufferedBytes + sizeBytes > this.#limits.bufferBytes) {
       throw new OttlaError({ code: 'buffer_full', detail: 'The buffer is full: await flush().', retriable: true, may_be_appended: false });
     }
-    const route = routeOf(event);
+    const route = routeOf(traced);
     this.#bufferedBytes += sizeBytes;
     return new Promise((resolve, reject) => {
       const progress = { number: this.#sentCount++, queuedAtMs: performance.now(), mayBeAppended: false, isCommitted: false };
@@ -87,15 +104,15 @@ export class Producer {
 
   /** Completes the flushes that are done, starts the batches that are due, and sets a timer for the next. */
   #sendDueBatches(): void {
-    clearTimeout(this.#lingerTimer);
+    this.#cancelLinger?.();
     while (this.#flushes.length > 0 && this.#flushes[0].number <= this.#lanes.firstIncomplete) this.#flushes.shift()!.resolve();
     const partitionCount = this.#hasPartitionCount() ? this.#partitionCount : 1;
     for (let lane = this.#lanes.next(partitionCount); lane; lane = this.#lanes.next(partitionCount)) {
       const [first] = lane.waiting;
       const lingerMs = first.queuedAtMs + this.#limits.lingerMs - performance.now();
-      const isFlushed = first.number < (this.#flushes.at(-1)?.number ?? 0);
+      const isFlushed = first.number < (this.#flushes.at(-1)?.number ?? 0) || this.#signal?.aborted;
       if (lingerMs > 0 && !isFlushed && this.#lanes.waitingBytes < this.#limits.batchBytes) {
-        this.#lingerTimer = setTimeout(() => this.#sendDueBatches(), lingerMs);
+        this.#cancelLinger = schedule(lingerMs, this.#signal, () => this.#sendDueBatches());
         return;
       }
       this.#lanes.beginBatch(lane, this.#limits.batchBytes);
@@ -105,11 +122,22 @@ export class Producer {
 
   async #sendBatch(lane: Lane<PendingEvent>): Promise<void> {
     const batch = lane.inFlight;
-    await this.#deliver(batch).catch((error) => batch.forEach((event) => event.reject(error)));
+    const dueAtMs = Math.min(performance.now(), batch.at(-1)!.queuedAtMs + this.#limits.lingerMs);
+    const call = this.#transport.call({ signal: this.#signal }, dueAtMs);
+    await this.#deliver(batch, call).catch((error) => batch.forEach((event) => this.#fail(event, error)));
     for (const event of batch) this.#bufferedBytes -= event.sizeBytes;
-    if (this.#lanes.hasBacklog && !this.#hasPartitionCount()) await this.#fetchPartitionCount();
+    if (this.#lanes.hasBacklog && !this.#hasPartitionCount()) await this.#fetchPartitionCount(call);
     lane.inFlight = [];
     this.#sendDueBatches();
+  }
+
+  #fail(event: PendingEvent, error: unknown): void {
+    if (event.isCommitted) return;
+    event.reject(error);
+    const code = error instanceof OttlaError ? error.code : String((error as Error)?.name);
+    if (!this.#loggedCodes || this.#loggedCodes.has(code)) return;
+    this.#loggedCodes.add(code);
+    this.#transport.warn(`A send to topic ${this.#topic} failed with ${code}, which is logged only once: ${(error as Error)?.message}`);
   }
 
   #hasPartitionCount(): boolean {
@@ -117,9 +145,10 @@ export class Producer {
   }
 
   /** A failure only limits the producer to one request in flight, until the count expires. */
-  async #fetchPartitionCount(): Promise<void> {
+  async #fetchPartitionCount(call: Call): Promise<void> {
     try {
-      const topic = await this.#transport.request<TopicResponse>('GET', this.#transport.path(['topic', this.#topic]));
+      const request = { method: 'GET', path: this.#transport.path(['topic', this.#topic]), expects: 'partitions' };
+      const topic = await this.#transport.sendOnce<TopicResponse>(request, call);
       // The server may encode the keys of a framed topic, so their partitions cannot be predicted.
       this.#partitionCount = topic.schema_validation === 'framed' ? 1 : topic.partitions;
     } catch {
@@ -134,54 +163,70 @@ export class Producer {
    * A request has either a sequence or an id for every event. Invariant: an event gets a generated id only if no attempt may have
    * appended it, and keeps that id.
    */
-  async #deliver(batch: PendingEvent[]): Promise<void> {
+  async #deliver(batch: PendingEvent[], call: Call): Promise<void> {
+    // The parts of a split batch may still exceed the size that their predecessors have found.
+    if (batch.length > 1 && sizeOf(batch) > this.#limits.batchBytes) return this.#deliverHalves(batch, call);
     const failed = batch.some((event) => event.hasId)
-      ? await this.#postWithIds(batch)
-      : await withSequence(this.#topic, (sequence) => this.#postWithRetries(batch, sequence));
+      ? await this.#postWithIds(batch, call)
+      : await withSequence(this.#topic, (sequence) => this.#postWithRetries(batch, call, sequence));
     const events = [...failed.keys()];
+    if (events.length > 1 && [...failed.values()].some(isRequestTooLarge)) {
+      this.#limits.batchBytes = Math.min(this.#limits.batchBytes, Math.ceil(sizeOf(events) / 2));
+    }
     // Under a new sequence, the server would not recognize what an earlier attempt has appended.
     const mayChangeRequest = events.every((event) => event.hasId || !event.mayBeAppended);
     const rejection = mayChangeRequest ? [...failed.values()].find((error) => !error.retriable) : undefined;
     if (rejection?.code === 'partition_out_of_range' && events.some((event) => event.chosenPartition !== undefined)) {
       // The topic may have been re-created with fewer partitions.
       for (const event of events) event.chosenPartition = undefined;
-      await this.#deliver(events);
+      await this.#deliver(events, call);
     } else if (events.length > 1 && [400, 413, 422].includes(rejection?.status ?? 0)) {
       // One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
-      await this.#deliver(events.slice(0, events.length >> 1));
-      await this.#deliver(events.slice(events.length >> 1));
+      await this.#deliverHalves(events, call);
     } else {
-      failed.forEach((error, event) => event.reject(copyError(error, { may_be_appended: event.mayBeAppended })));
+      failed.forEach((error, event) => this.#fail(event, copyError(error, { may_be_appended: event.mayBeAppended })));
     }
   }
 
-  #postWithIds(batch: PendingEvent[]): Promise<Failures> {
+  async #deliverHalves(batch: PendingEvent[], call: Call): Promise<void> {
+    await this.#deliver(batch.slice(0, batch.length >> 1), call);
+    await this.#deliver(batch.slice(batch.length >> 1), call);
+  }
+
+  #postWithIds(batch: PendingEvent[], call: Call): Promise<Failures> {
     for (const event of batch) {
       if (!event.hasId) event.json = withFields(event.json, { id: crypto.randomUUID() });
       event.hasId = true;
     }
-    return this.#postWithRetries(batch);
+    return this.#postWithRetries(batch, call);
   }
 
   /** Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has only the failed events. */
-  async #postWithRetries(batch: PendingEvent[], sequence?: Sequence): Promise<Failures> {
-    const deadlineMs = batch.at(-1)!.queuedAtMs + this.#transport.retryMs;
-    for (let failures = 0; ; failures++) {
-      const failed = await this.#post(batch, sequence);
-      if (sequence && isSequenceRefused(failed)) return this.#postWithIds([...failed.keys()]);
-      const error = [...failed.values()].find((each) => each.retriable);
-      if (!error || performance.now() >= deadlineMs) return failed;
+  async #postWithRetries(batch: PendingEvent[], call: Call, sequence?: Sequence): Promise<Failures> {
+    let failed: Failures = new Map();
+    const attempt = async (send: Send) => {
+      failed = await this.#post(send, batch, sequence);
       if (!sequence) batch = [...failed.keys()];
-      await this.#transport.backOff(error, failures);
+      const error = [...failed.values()].find((each) => each.retriable);
+      if (error && !(sequence && isSequenceRefused(failed))) throw error;
+    };
+    try {
+      await this.#transport.retry(attempt, call);
+    } catch (error) {
+      if (!(error instanceof OttlaError)) throw error;
+      for (const [event, last] of failed) if (last.code === 'no_response') failed.set(event, error);
+      return failed;
     }
+    return sequence && isSequenceRefused(failed) ? this.#postWithIds([...failed.keys()], call) : failed;
   }
 
   /** Makes one attempt to send a batch, and resolves the committed events. */
-  async #post(batch: PendingEvent[], sequence?: Sequence): Promise<Failures> {
+  async #post(send: Send, batch: PendingEvent[], sequence?: Sequence): Promise<Failures> {
     const failed: Failures = new Map();
     try {
       const body = withFields(`{"events":[${batch.map(jsonOf)}]}`, sequence);
-      const response = await this.#transport.request<PublishResponse>('POST', this.#path, body).catch(resultsOf);
+      const expects = (response: unknown) => (response as PublishResponse | undefined)?.events?.length === batch.length;
+      const response = await send<PublishResponse>({ method: 'POST', path: this.#path, body, expects }).catch(resultsOf);
       batch.forEach((event, index) => {
         if (event.isCommitted) return;
         const { error, partition, offset, repeated = false } = response.events[index];
@@ -194,8 +239,7 @@ export class Producer {
       if (!(error instanceof OttlaError)) throw error;
       for (const event of batch) if (!event.isCommitted) failed.set(event, error);
     }
-    // A gateway's 413 does not say so, but the server has not received the request.
-    failed.forEach((error, event) => (event.mayBeAppended ||= error.mayBeAppended && error.status !== 413));
+    failed.forEach((error, event) => (event.mayBeAppended ||= error.mayBeAppended));
     return failed;
   }
 }
@@ -204,6 +248,15 @@ export class Producer {
 function isSequenceRefused(failed: Failures): boolean {
   const isFull = [...failed.values()].some((error) => error.code === 'too_many_producers');
   return isFull && [...failed.keys()].every((event) => !event.mayBeAppended);
+}
+
+/** An event above its topic's limit says nothing about the size of requests. */
+function isRequestTooLarge({ status, code }: OttlaError): boolean {
+  return status === 413 && code !== 'record_too_large';
+}
+
+function sizeOf(batch: PendingEvent[]): number {
+  return batch.reduce((sum, event) => sum + event.sizeBytes, 0);
 }
 
 function resultsOf(error: unknown): PublishResponse {

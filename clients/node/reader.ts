@@ -1,5 +1,6 @@
-import { extractId, type StoredEvent } from './events.js';
-import { OttlaError, type Transport } from './transport.js';
+import { Deadline } from './deadline.js';
+import { extractId, type StreamEvent } from './events.js';
+import { type Send, signalOf, type Transport } from './transport.js';
 
 /** @stable */
 export interface ReadOptions {
@@ -17,7 +18,7 @@ export interface ReadOptions {
 
 /** @stable */
 export interface StreamOptions extends ReadOptions {
-  /** The `cursor` of an earlier page, after which to continue. */
+  /** The `cursor` of an earlier event or page, after which to continue. */
   cursor?: string;
 }
 
@@ -31,7 +32,7 @@ export interface PageOptions extends StreamOptions {
 export interface Page<T = unknown> {
   /** The cluster that was read. */
   cluster: string;
-  events: StoredEvent<T>[];
+  events: StreamEvent<T>[];
   /** The position after this page. It can be stored, and works on any node. */
   cursor: string;
   /** Whether a filtered read ended early. More events may then match, even if this page is empty. */
@@ -47,27 +48,30 @@ const MAX_WAIT_MS = 20_000;
 
 /** See `Ottla.read`. */
 export async function read<T>(transport: Transport, topic: string, options: PageOptions): Promise<Page<T>> {
-  if ((options.waitMs ?? 0) > MAX_WAIT_MS) throw new RangeError(`waitMs must be at most ${MAX_WAIT_MS}.`);
-  return transport.retry(() => fetchPage<T>(transport, topic, options), options.signal);
+  const { waitMs = 0 } = options;
+  if (!(waitMs >= 0 && waitMs <= MAX_WAIT_MS)) throw new RangeError(`waitMs must be from 0 to ${MAX_WAIT_MS}, not ${waitMs}.`);
+  const waitEndsAtMs = performance.now() + waitMs;
+  // A retry waits only for the rest of the time, so that it can end before the deadline.
+  const remainingWaitMs = () => Math.max(0, Math.round(waitEndsAtMs - performance.now()));
+  const attempt = (send: Send) => fetchPage<T>(transport, send, topic, { ...options, waitMs: remainingWaitMs() });
+  return transport.retry(attempt, transport.call(options, waitEndsAtMs));
 }
 
 /** See `Ottla.stream`. */
-export async function* stream<T>(transport: Transport, topic: string, options: StreamOptions): AsyncGenerator<StoredEvent<T>, void> {
-  const { signal } = options;
+export async function* stream<T>(transport: Transport, topic: string, options: StreamOptions): AsyncGenerator<StreamEvent<T>, void> {
+  const signal = signalOf(options);
+  const call = { deadline: new Deadline(), signal };
   const skips = new SkipLog(transport);
   let { cursor } = options;
-  for (let failures = 0; !signal?.aborted; ) {
+  while (!signal?.aborted) {
     let page: Page<T>;
     try {
-      page = await fetchPage<T>(transport, topic, { ...options, cursor, waitMs: POLL_WAIT_MS });
+      page = await transport.retry((send) => fetchPage<T>(transport, send, topic, { ...options, cursor, waitMs: POLL_WAIT_MS }), call);
     } catch (error) {
       if (signal?.aborted) return;
-      if (!(error instanceof OttlaError && error.retriable)) throw error;
-      await transport.backOff(error, failures++);
-      continue;
+      throw error;
     }
     cursor = page.cursor;
-    failures = 0;
     skips.report(page);
     for (const event of page.events) {
       if (signal?.aborted) return;
@@ -76,10 +80,10 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
   }
 }
 
-async function fetchPage<T>(transport: Transport, topic: string, options: PageOptions): Promise<Page<T>> {
-  const { from, filter, raw, cursor, maxEvents, waitMs = 0, signal } = options;
-  const query = { topic, partition: 'all', from, filter, raw, cursor, max_events: maxEvents, wait_ms: waitMs };
-  const page = await transport.request<Page<T>>('GET', transport.path(['events'], query), undefined, signal);
+async function fetchPage<T>(transport: Transport, send: Send, topic: string, options: PageOptions): Promise<Page<T>> {
+  const { from, filter, raw, cursor, maxEvents, waitMs } = options;
+  const query = { topic, partition: 'all', from, filter, raw, cursor, cursors: true, max_events: maxEvents, wait_ms: waitMs };
+  const page = await send<Page<T>>({ method: 'GET', path: transport.path(['events'], query), expects: 'events', waitMs });
   page.events.forEach(extractId);
   return page;
 }
@@ -93,7 +97,7 @@ export class SkipLog {
     this.#transport = transport;
   }
 
-  report(page: Page): void {
+  report(page: Omit<Page, 'events'>): void {
     if (page.skipped) this.#transport.warn(`Events were deleted before they were read: ${JSON.stringify(page.skipped)}`);
     if (page.filter_errors && !this.#hasReportedFilter) {
       this.#hasReportedFilter = true;

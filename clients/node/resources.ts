@@ -1,14 +1,17 @@
+import { NO_CONTENT, type Request } from './endpoint.js';
+import { copyError, OttlaError } from './errors.js';
 import type { DeliveryAttempt, NewWebhook, Position, Topic, TopicSettings, Webhook, WebhookChanges } from './resource-types.js';
-import { copyError, OttlaError, type Transport } from './transport.js';
+import type { CallOptions, Send, Transport } from './transport.js';
 
 type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook';
 
 /**
- * Manages the resources of one kind. Unless a method says otherwise, it retries for `retryMs`. All reject with an `OttlaError`.
+ * Manages the resources of one kind. Unless a method says otherwise, it retries for `timeoutMs`, which starts again with each page.
+ * All reject with an `OttlaError`.
  *
  * @experimental
  */
-export class Resources<Description, Settings extends object, Changes extends object, Conditions extends object = never> {
+export class Resources<Description, Settings extends object, Changes extends object, Conditions extends object = object> {
   protected readonly transport: Transport;
   readonly #kind: Kind;
   /** The kind as it is spelled in field names and error codes. */
@@ -25,48 +28,57 @@ export class Resources<Description, Settings extends object, Changes extends obj
    * Creates a resource. With `ifNotExists`, an existing one is returned unchanged, even if its settings differ. Only then is the request
    * retried, because a retry cannot tell who created the resource.
    */
-  async create(name: string, settings: Settings, { ifNotExists = false } = {}): Promise<Description> {
-    const send = () => this.transport.request<Description>('POST', this.transport.path([this.#kind]), { ...settings, name });
-    if (!ifNotExists) return send();
+  async create(name: string, settings: Settings, options: CallOptions & { ifNotExists?: boolean } = {}): Promise<Description> {
+    const request = { method: 'POST', path: this.transport.path([this.#kind]), body: { ...settings, name }, expects: 'name' };
+    const call = this.transport.call(options);
+    if (!options.ifNotExists) return this.transport.sendOnce(request, call);
     try {
-      return await this.transport.retry(send);
+      return await this.transport.send(request, call);
     } catch (error) {
       const exists = this.#kind === 'webhook' ? 'queue_exists' : `${this.#noun}_exists`;
-      if (error instanceof OttlaError && error.code === exists) return this.describe(name);
+      if (error instanceof OttlaError && error.code === exists) return this.transport.send(this.#request('GET', name), call);
       throw error;
     }
   }
 
   /** Returns the settings and state of a resource. */
-  describe(name: string): Promise<Description> {
-    return this.transport.get([this.#kind, name]);
+  async describe(name: string, options?: CallOptions): Promise<Description> {
+    return this.transport.send(this.#request('GET', name), this.transport.call(options));
   }
 
   /** Yields all resources that the caller may describe, and fetches pages as needed. */
-  list(conditions?: Conditions): AsyncGenerator<Description, void> {
-    return this.items([this.#kind], `${this.#noun}s`, conditions);
+  list(options?: Conditions & CallOptions): AsyncGenerator<Description, void> {
+    return this.items([this.#kind], `${this.#noun}s`, options);
   }
 
   /** Changes the given settings, and keeps the others. See `delete` for `force`. */
-  alter(name: string, changes: Changes, { force = false } = {}): Promise<Description> {
-    return this.transport.sendIdempotent('PATCH', [this.#kind, name], force ? { ...changes, force } : changes);
+  async alter(name: string, changes: Changes, options: CallOptions & { force?: boolean } = {}): Promise<Description> {
+    const body = options.force ? { ...changes, force: true } : changes;
+    return this.transport.send(this.#request('PATCH', name, body), this.transport.call(options));
   }
 
   /**
    * Deletes a resource, without retries. Fails with `data_loss_not_allowed` if that would remove unfinished jobs or dead letters, unless
    * `force` is set. Incoming webhooks have no jobs, and reject `force`.
    */
-  async delete(name: string, { force = false } = {}): Promise<void> {
-    await this.transport.request('DELETE', this.transport.path([this.#kind, name], { force: force || undefined }));
+  async delete(name: string, options: CallOptions & { force?: boolean } = {}): Promise<void> {
+    const path = this.transport.path([this.#kind, name], { force: options.force || undefined });
+    await this.transport.sendOnce({ method: 'DELETE', path, expects: NO_CONTENT }, this.transport.call(options));
   }
 
-  protected async *items<Item>(segments: string[], field: string, conditions?: object): AsyncGenerator<Item, void> {
+  /** @param options the signal, and the conditions of the query */
+  protected async *items<Item>(segments: string[], field: string, options?: CallOptions): AsyncGenerator<Item, void> {
     let cursor: unknown;
     do {
-      const page = await this.transport.get<Record<string, unknown>>(segments, { ...conditions, cursor });
+      const request = { method: 'GET', path: this.transport.path(segments, { ...options, signal: undefined, cursor }), expects: field };
+      const page = await this.transport.send<Record<string, unknown>>(request, this.transport.call(options));
       yield* page[field] as Item[];
       cursor = page.next_cursor;
     } while (cursor);
+  }
+
+  #request(method: string, name: string, body?: object): Request {
+    return { method, path: this.transport.path([this.#kind, name]), body, expects: 'name' };
   }
 }
 
@@ -92,22 +104,23 @@ export type ResentEvents = { count: number; pending: number };
 /** Manages outgoing webhooks. See docs/webhooks.md. @experimental */
 export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, WebhookConditions> {
   /** Yields the logged attempts, newest first. */
-  attempts(name: string, conditions?: AttemptConditions): AsyncGenerator<DeliveryAttempt, void> {
-    return this.items(['webhook', name, 'attempts'], 'attempts', conditions);
+  attempts(name: string, options?: AttemptConditions & CallOptions): AsyncGenerator<DeliveryAttempt, void> {
+    return this.items(['webhook', name, 'attempts'], 'attempts', options);
   }
 
   /** Sends a test message, without retries. Resolves even if the endpoint fails. */
-  async test(name: string): Promise<DeliveryAttempt> {
-    return this.transport.request('POST', this.transport.path(['webhook', name, 'test']));
+  async test(name: string, options?: CallOptions): Promise<DeliveryAttempt> {
+    const request = { method: 'POST', path: this.transport.path(['webhook', name, 'test']), expects: 'succeeded' };
+    return this.transport.sendOnce(request, this.transport.call(options));
   }
 
   /** Sends one event again, or those of a time range that match the webhook's filter. They keep their `webhook-id`. */
-  async resend(name: string, events: Position | TimeRange): Promise<ResentEvents> {
+  async resend(name: string, events: Position | TimeRange, options?: CallOptions): Promise<ResentEvents> {
     const selection = 'offset' in events ? positionOf(events) : { ...events, limit: 1000 };
     const total = { count: 0, pending: 0 };
     let cursor: string | undefined;
     do {
-      const result = await this.transport.retry(() => this.#resendPage(name, selection, cursor));
+      const result = await this.transport.retry((send) => this.#resendPage(send, name, selection, cursor), this.transport.call(options));
       total.count += result.count;
       total.pending += result.pending;
       cursor = result.next_cursor ?? undefined;
@@ -115,9 +128,10 @@ export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, Web
     return total;
   }
 
-  async #resendPage(name: string, selection: object, cursor?: string): Promise<ResentEvents & { next_cursor: string | null }> {
+  async #resendPage(send: Send, name: string, selection: object, cursor?: string): Promise<ResentEvents & { next_cursor: string | null }> {
+    const path = this.transport.path(['webhook', name, 'resend']);
     try {
-      return await this.transport.request('POST', this.transport.path(['webhook', name, 'resend']), { ...selection, cursor });
+      return await send({ method: 'POST', path, body: { ...selection, cursor }, expects: 'count' });
     } catch (error) {
       // Space becomes free as the earlier pages are delivered. Starting again would repeat them.
       const isFull = error instanceof OttlaError && error.code === 'too_many_queues';

@@ -1,6 +1,5 @@
 import type { StoredEvent } from './events.js';
 import type { AckResponse, Lease, QueueClient } from './lease.js';
-import { OttlaError } from './transport.js';
 
 export type LeasedEvent<T> = StoredEvent<T> & { delivery: number; lease: string };
 export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[] };
@@ -20,7 +19,6 @@ const LINGER_MS = 2;
  */
 export class TakeCombiner<T> {
   readonly #queue: QueueClient;
-  readonly #isStopped: () => boolean;
   readonly #raw: boolean | undefined;
   /** Keeps the server from giving an idle loop the event of another loop whose lease has expired in an outage. */
   readonly #worker = crypto.randomUUID();
@@ -28,9 +26,8 @@ export class TakeCombiner<T> {
   readonly #runningCounts = new Map<string, number>();
   readonly #openBatches = new Map<string, Batch<T>>();
 
-  constructor(queue: QueueClient, isStopped: () => boolean, raw?: boolean) {
+  constructor(queue: QueueClient, raw?: boolean) {
     this.#queue = queue;
-    this.#isStopped = isStopped;
     this.#raw = raw;
   }
 
@@ -75,7 +72,7 @@ export class TakeCombiner<T> {
 
   /** Retries have the same id, so they get the events of a lost response. */
   async #poll(finished: Lease[]): Promise<TakeResponse<T> | undefined> {
-    const request = {
+    const fields = {
       id: crypto.randomUUID(),
       worker: this.#worker,
       wait_ms: POLL_WAIT_MS,
@@ -83,18 +80,13 @@ export class TakeCombiner<T> {
       ...(finished.length > 0 && { accept: finished.map((lease) => lease.token) }),
       ...(finished.length > 1 && { max_events: finished.length, concurrent: true }),
     };
-    for (let failures = 0; !this.#isStopped(); failures++) {
-      try {
-        const response = await this.#queue.post<TakeResponse<T>>('take', request);
-        for (const lease of finished) if (response.lost.includes(lease.token)) lease.markLost();
-        for (const event of response.events) this.#addRunning(partitionOf(event), 1);
-        return response;
-      } catch (error) {
-        if (!(error instanceof OttlaError && error.retriable)) throw error;
-        await this.#queue.transport.backOff(error, failures);
-      }
-    }
-    return undefined;
+    const { transport, shutdown } = this.#queue;
+    const request = { ...this.#queue.request('take', fields), waitMs: POLL_WAIT_MS, outlivesSignal: true };
+    const response = await shutdown.unlessStopped(transport.send<TakeResponse<T>>(request, shutdown));
+    if (!response) return undefined;
+    for (const lease of finished) if (response.lost.includes(lease.token)) lease.markLost();
+    for (const event of response.events) this.#addRunning(partitionOf(event), 1);
+    return response;
   }
 }
 

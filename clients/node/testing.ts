@@ -1,15 +1,60 @@
-// A temporary server for an application's tests. See docs/testing.md.
+// A temporary server, events and jobs for an application's tests. See docs/testing.md.
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { OttlaError } from './errors.js';
+import { encodeBytes, type StreamEvent } from './events.js';
+import type { Job } from './job.js';
+import { toJson } from './json.js';
 import { Ottla } from './ottla.js';
+import type { TransactionEvent } from './transaction.js';
 
 const READY_LINE = /^Ottla is ready at (\S+)(?:.*Kafka.*?([^\s,;()]+:\d+))?/;
 // Includes the time that the launcher may need for a build or a start-up cache.
 const START_TIMEOUT_MS = 600_000;
 const STOP_TIMEOUT_MS = 30_000;
 const MAX_LOG_LINES = 200;
+
+/** A job that belongs to no queue. @experimental */
+export interface TestJob<T = unknown> extends Job<T> {
+  /** The events that the handler has passed to `acceptWith`. Undefined if it has not called that. */
+  readonly acceptedWith: TransactionEvent[] | undefined;
+}
+
+/**
+ * Creates an event for a unit test of a handler. By default, it is at offset 0 of partition 0 of the topic `test`, and has a new `uid`.
+ *
+ * @throws TypeError if JSON cannot represent the value
+ * @experimental
+ */
+export function createEvent<T>(fields: Partial<StreamEvent<T>> = {}): StreamEvent<T> {
+  const { value = null, rawValue = value === null ? undefined : toJson(value), ...others } = fields;
+  const position = { topic: 'test', partition: 0, offset: 0, cursor: 'test' };
+  const event = { uid: crypto.randomUUID(), ...position, timestamp: Date.now(), key: null, value, headers: {}, ...others };
+  return Object.defineProperty(event, 'rawValue', { value: rawValue }) as StreamEvent<T>;
+}
+
+/**
+ * Creates a job for a unit test of a handler, like {@link createEvent}. By default, it is the first attempt, and keeps its lease.
+ *
+ * @experimental
+ */
+export function createJob<T>(fields: Partial<Omit<Job<T>, 'acceptWith'>> = {}): TestJob<T> {
+  const { delivery = 1, leaseLost = new AbortController().signal, ...eventFields } = fields;
+  const job = Object.assign(createEvent<T>(eventFields), {
+    delivery,
+    leaseLost,
+    acceptedWith: undefined as TransactionEvent[] | undefined,
+    async acceptWith(events: TransactionEvent[]) {
+      if (job.acceptedWith) throw new Error('The job has already been accepted.');
+      if (leaseLost.aborted) throw new OttlaError({ code: 'lease_lost', detail: 'The lease was lost.', may_be_appended: false });
+      toJson(events.map(encodeBytes)); // rejects what a real job would
+      job.acceptedWith = events;
+    },
+  });
+  return job;
+}
 
 /**
  * An empty server in development mode, running as a child process on free ports. It stops and deletes its data when it is closed, or when

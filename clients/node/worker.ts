@@ -1,9 +1,11 @@
+import { OttlaError } from './errors.js';
 import { extractId } from './events.js';
 import { type Handler, runHandler, UnusableHandler } from './handler.js';
 import { type Job, Postpone, Rejected, RetryLater } from './job.js';
 import { type AckResponse, Lease, QueueClient } from './lease.js';
+import { Shutdown } from './shutdown.js';
 import { partitionOf, TakeCombiner } from './takes.js';
-import { OttlaError, type Transport } from './transport.js';
+import { type Send, signalOf, type Transport } from './transport.js';
 
 /** @stable */
 export interface WorkOptions {
@@ -17,24 +19,20 @@ export interface WorkOptions {
 
 type Outcome = { type: 'accept' | 'reject' | 'release' | 'postpone'; reason?: string; delay_ms?: number };
 
-/** How long a stopping worker retries an acknowledgement. */
-const FINAL_ACK_MS = 10_000;
 const MAX_REASON_CHARS = 200;
 const MAX_LOGGED_CAUSES = 5;
 const MAX_CONCURRENCY = 1000;
 
 /** See `Ottla.work`. An error of one loop stops the others, and is thrown when their handlers have ended. */
 export async function work<T>(transport: Transport, queue: string, handle: Handler<Job<T>>, options: WorkOptions) {
-  if (options instanceof AbortSignal) throw new TypeError('Pass the signal in the options, as { signal }.');
-  const { concurrency = 1, raw, signal } = options;
+  const { concurrency = 1, raw } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > MAX_CONCURRENCY) {
     throw new RangeError(`The concurrency must be an integer from 1 to ${MAX_CONCURRENCY}, not ${concurrency}.`);
   }
   const errors: unknown[] = [];
-  const isStopped = () => errors.length > 0 || signal?.aborted === true;
-  const client = new QueueClient(transport, queue);
-  const takes = new TakeCombiner<T>(client, isStopped, raw);
-  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(client, takes, handle, isStopped));
+  const client = new QueueClient(transport, queue, new Shutdown(signalOf(options)));
+  const takes = new TakeCombiner<T>(client, raw);
+  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(client, takes, handle));
   await Promise.all(loops.map((loop) => loop.run().catch((error) => errors.push(error))));
   if (errors.length > 0) throw errors[0];
 }
@@ -44,31 +42,27 @@ class WorkerLoop<T> {
   readonly #queue: QueueClient;
   readonly #takes: TakeCombiner<T>;
   readonly #handle: Handler<Job<T>>;
-  readonly #isStopped: () => boolean;
   /** The lease of a finished event. It is accepted with the next take, which saves a request. */
   #finished: Lease | undefined;
-  /** Whether `run` is about to end, which an error can cause without a stop. */
-  #exiting = false;
 
-  constructor(queue: QueueClient, takes: TakeCombiner<T>, handle: Handler<Job<T>>, isStopped: () => boolean) {
+  constructor(queue: QueueClient, takes: TakeCombiner<T>, handle: Handler<Job<T>>) {
     this.#queue = queue;
     this.#takes = takes;
     this.#handle = handle;
-    this.#isStopped = isStopped;
   }
 
   async run(): Promise<void> {
     try {
       await this.#processUntilStopped();
     } finally {
-      this.#exiting = true;
+      this.#queue.shutdown.stop();
       if (this.#finished) await this.#acknowledge(this.#finished, { type: 'accept' });
     }
   }
 
   async #processUntilStopped(): Promise<void> {
     let previous: string | undefined;
-    while (!this.#isStopped()) {
+    while (!this.#queue.shutdown.isStopped) {
       const response = await this.#takes.take(previous, this.#finished);
       if (!response) return;
       this.#finished = undefined;
@@ -85,13 +79,13 @@ class WorkerLoop<T> {
   }
 
   async #process(job: Job<T>, lease: Lease, timeLimitMs?: number): Promise<void> {
-    if (this.#isStopped()) return this.#acknowledge(lease, { type: 'postpone' });
+    if (this.#queue.shutdown.isStopped) return this.#acknowledge(lease, { type: 'postpone' });
     let outcome: Outcome = { type: 'accept' };
     try {
       await lease.renewDuring(() => runHandler(this.#handle, job), timeLimitMs);
     } catch (error) {
       if (error instanceof UnusableHandler) {
-        this.#exiting = true;
+        this.#queue.shutdown.stop();
         await this.#acknowledge(lease, { type: 'postpone' });
         throw error;
       }
@@ -111,31 +105,29 @@ class WorkerLoop<T> {
     if (error instanceof Rejected) return { type: 'reject', reason };
     if (error instanceof Postpone) return { type: 'postpone', reason, delay_ms: error.delayMs };
     if (error instanceof RetryLater) return { type: 'release', reason, delay_ms: error.delayMs };
-    return this.#isStopped() ? { type: 'postpone' } : { type: 'release', reason };
+    return this.#queue.shutdown.isStopped ? { type: 'postpone' } : { type: 'release', reason };
   }
 
   /** Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease expires. */
   async #acknowledge(lease: Lease, { type, reason, delay_ms }: Outcome): Promise<void> {
-    const { transport } = this.#queue;
-    const deadlineMs = performance.now() + FINAL_ACK_MS;
-    for (let failures = 0; ; failures++) {
-      try {
-        const { lost } = await this.#queue.post<AckResponse>('ack', { [type]: lease.token, reason, delay_ms });
-        // After a retry, the lease may have been ended by the first attempt.
-        if (lost.length > 0 && failures === 0) lease.markLost();
-        return;
-      } catch (error) {
-        if (!(error instanceof OttlaError)) throw error;
-        if (!error.retriable && delay_ms !== undefined) {
-          transport.warn(`Retry delay rejected, using the queue's backoff: ${lease.label}: ${error.message}`);
-          return this.#acknowledge(lease, { type: 'release', reason });
-        }
-        const stopping = this.#exiting || this.#isStopped();
-        if (!error.retriable || (stopping && performance.now() > deadlineMs)) {
-          return transport.warn(`Acknowledgement failed, the event may be redelivered: ${lease.label}: ${error.message}`);
-        }
-        await transport.backOff(error, failures);
+    const { transport, shutdown } = this.#queue;
+    const request = this.#queue.request('ack', { [type]: lease.token, reason, delay_ms });
+    let attempts = 0;
+    const attempt = (send: Send) => {
+      attempts++;
+      return send<AckResponse>(request);
+    };
+    try {
+      const { lost } = await transport.retry(attempt, { deadline: shutdown.deadline });
+      // After a retry, the lease may have been ended by the first attempt.
+      if (lost.length > 0 && attempts === 1) lease.markLost();
+    } catch (error) {
+      if (!(error instanceof OttlaError)) throw error;
+      if (!error.retriable && delay_ms !== undefined) {
+        transport.warn(`Retry delay rejected, using the queue's backoff: ${lease.label}: ${error.message}`);
+        return this.#acknowledge(lease, { type: 'release', reason });
       }
+      transport.warn(`Acknowledgement failed, the event may be redelivered: ${lease.label}: ${error.message}`);
     }
   }
 }

@@ -1,5 +1,6 @@
 // Tests the Node client's resources, jobs, filters, transactions and tracing against a real server. qa/checks/libraries runs this file.
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import { test } from 'node:test';
 import { Ottla, Rejected, traceContextOf, withTraceContext } from 'ottla';
 import { serve, startOttla, startProxy, until } from './harness.mjs';
@@ -159,7 +160,7 @@ test('the Node client in a backend', async (suite) => {
   await it('continues a resend when the queue has space again', async ({ t }) => {
     const bodies = [
       { count: 1000, pending: 0, next_cursor: 'a-1000' },
-      { code: 'too_many_queues' },
+      { code: 'too_many_queues', retriable: false },
       { count: 5, pending: 0, next_cursor: null },
     ];
     const url = await serve(t, (request, response) => {
@@ -183,6 +184,28 @@ test('the Node client in a backend', async (suite) => {
     assert.deepEqual(offsets, [1, 3]);
     assert.match(warnings.join(), /filter cannot evaluate/);
     await assert.rejects(ottla.read(name, { filter: 'key == absent' }), { code: 'invalid_filter', field: 'filter', line: 1, column: 8 });
+  });
+
+  await it('continues after the cursor of any event', async ({ ottla, name }) => {
+    await ottla.topics.alter(name, { partitions: 3 });
+    await fill(name, range(7));
+    const { events } = await ottla.read(name);
+    const sortedValues = (some) => some.map((event) => event.value).sort();
+
+    for (const [index, { cursor }] of events.entries()) {
+      assert.deepEqual(sortedValues((await ottla.read(name, { cursor })).events), sortedValues(events.slice(index + 1)));
+    }
+    const { value: first } = await ottla.stream(name).next();
+    assert.equal((await ottla.read(name, { cursor: first.cursor })).events.length, 6);
+  });
+
+  await it('stores a Buffer as bytes', async ({ ottla, name }) => {
+    const bytes = Buffer.from([0xff, 0, 0xfe]);
+    await ottla.publish(name, { key: bytes, value: bytes });
+    await ottla.transaction([{ topic: name, key: new Uint8Array(bytes), value: bytes }]);
+
+    const fields = (await server.events(name)).map((event) => [event.key_base64, event.value_base64]);
+    assert.deepEqual(fields, Array(2).fill(['/wD+', '/wD+']));
   });
 
   await it('preserves the text of values', async ({ ottla, name, stop }) => {
@@ -228,6 +251,19 @@ test('the Node client in a backend', async (suite) => {
     await transforming;
 
     assert.deepEqual((await server.events(results)).map((event) => [event.value, event.headers]), range(20).map((n) => [n, traceOf(0)]));
+  });
+
+  await it('transforms each event once although each call outlasts the session', async ({ ottla, name, results, stop }) => {
+    await fill(name, range(2));
+    const transforming = ottla.transform(name, { group: name, sessionTimeoutMs: 2000, signal: stop.signal }, ({ value }) => {
+      execSync('sleep 2.1');
+      return [{ topic: results, value }];
+    });
+    await Promise.race([transforming, until(() => server.hasCommittedAll(name, name))]);
+    stop.abort();
+    await transforming;
+
+    assert.deepEqual(await stored(results), range(2));
   });
 
   await it('gives the results of concurrent handlers the traces of their own jobs', async ({ ottla, name, results, stop }) => {

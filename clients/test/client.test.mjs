@@ -37,8 +37,9 @@ test('the Node client', async (suite) => {
   await it('reads an event as it was published', async ({ ottla, topic }) => {
     const event = { id: 'ö-1', key: '🫖', value: { a: ['ü\n', null] }, headers: { source: 'web' }, partition: 1, timestamp: 7 };
     assert.deepEqual(await ottla.publish(topic, event), { cluster: 'main', partition: 1, offset: 0, repeated: false });
-    for await (const { uid, ...read } of ottla.stream(topic)) {
+    for await (const { uid, cursor, ...read } of ottla.stream(topic)) {
       assert.match(uid, /^[\w-]+$/);
+      assert.equal(typeof cursor, 'string');
       return assert.deepEqual(read, { ...event, topic, offset: 0 });
     }
     assert.fail('The stream ended.');
@@ -109,8 +110,9 @@ test('the Node client', async (suite) => {
   });
 
   await it('does not reuse the sequence of an abandoned request', async ({ ottla, topic, proxy }) => {
-    proxy.dropResponse(/^POST/);
-    await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { key: 'k', value: 1 }), { mayBeAppended: true });
+    const cancel = new AbortController();
+    proxy.dropResponse(/^POST/, () => cancel.abort());
+    await assert.rejects(ottla.publish(topic, { key: 'k', value: 1 }, { signal: cancel.signal }), { name: 'AbortError' });
     await ottla.publish(topic, { key: 'k', value: 1 });
     assert.deepEqual(await stored(topic), [1, 1]);
   });
@@ -274,10 +276,10 @@ test('the Node client', async (suite) => {
     });
   }
 
-  await it('reports whether a failed event may be stored', async ({ ottla, topic, proxy }) => {
+  await it('reports whether a failed event may be stored', async ({ t, ottla, topic, proxy }) => {
     await assert.rejects(ottla.publish('absent', { value: 1 }), { code: 'topic_not_found', status: 404, mayBeAppended: false });
-    proxy.dropResponse(/^POST/);
-    await assert.rejects(new Ottla(proxy.url, { retryMs: 0 }).publish(topic, { value: 1 }), { code: 'no_response', mayBeAppended: true });
+    const impatient = new Ottla(await serve(t, (_, response) => response.destroy()), { timeoutMs: 2000, warn });
+    await assert.rejects(impatient.publish(topic, { value: 1 }), { code: 'no_response', mayBeAppended: true });
     proxy.dropResponse(/^POST/, () => ottla.request('DELETE', `/topic/${topic}`));
     await assert.rejects(ottla.publish(topic, { value: 1 }), { code: 'topic_not_found', mayBeAppended: true });
   });
@@ -307,6 +309,12 @@ test('the Node client', async (suite) => {
   await it('keeps its partitions while a handler outlasts the session', async ({ ottla, topic }) => {
     await fill(topic, [0]);
     await consumeUpTo(0, ottla, topic, () => sleep(7000), { sessionTimeoutMs: 3000 });
+    assert.ok(await server.hasCommittedAll(topic, topic));
+  });
+
+  await it('handles each event once although each handler blocks for longer than the session', async ({ ottla, topic }) => {
+    await fill(topic, range(3));
+    assert.deepEqual(await consumeUpTo(2, ottla, topic, () => execSync('sleep 2.1'), { sessionTimeoutMs: 2000 }), range(3));
     assert.ok(await server.hasCommittedAll(topic, topic));
   });
 

@@ -1,11 +1,13 @@
 // The Node program that contract.test.mjs runs. That file describes its arguments and output.
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Ottla, Postpone, Rejected, RetryLater } from 'ottla';
 
 const [mode, name, handlerName, concurrency] = process.argv.slice(2);
-const ottla = new Ottla(process.env.OTTLA_URL);
+const { OTTLA_URL, SESSION_TIMEOUT_MS, TIMEOUT_MS, TOKEN_PATH } = process.env;
+const token = TOKEN_PATH && (() => readFileSync(TOKEN_PATH, 'utf8').trim());
+const ottla = new Ottla(OTTLA_URL, { token, timeoutMs: TIMEOUT_MS && Number(TIMEOUT_MS) });
 const stop = new AbortController();
 process.on('SIGTERM', () => {
   stop.abort();
@@ -36,6 +38,8 @@ async function handle(job) {
       throw new Postpone(3_600_000, 'busy');
     case 'accept-with':
       return job.acceptWith([{ topic: `${name}-results`, value: 'result' }]);
+    case 'slow':
+      return sleep(250);
     case 'wait':
       while (!existsSync(process.env.FINISH_FILE)) await sleep(50);
       break;
@@ -50,7 +54,16 @@ async function handle(job) {
   }
 }
 
+async function publish(count) {
+  const event = { value: 'x'.repeat(4000) };
+  if (handlerName === 'one') return ottla.publish(name, event, { signal: stop.signal });
+  const producer = ottla.producer(name);
+  await Promise.all([...Array.from({ length: count }, () => producer.send(event)), producer.flush()]);
+}
+
+const sessionTimeoutMs = SESSION_TIMEOUT_MS && Number(SESSION_TIMEOUT_MS);
 const handler = { handle, *generator() {}, async *asyncGenerator() {} }[handlerName];
 if (mode === 'work') await ottla.work(name, handler, { concurrency: Number(concurrency), signal: stop.signal });
-if (mode === 'consume') await ottla.consume(name, { group: name, signal: stop.signal }, handler);
+if (mode === 'consume') await ottla.consume(name, { group: name, sessionTimeoutMs, signal: stop.signal }, handler);
 if (mode === 'read') for await (const event of ottla.stream(name)) await handler(event);
+if (mode === 'publish') console.log(await publish(Number(concurrency)).then(() => 'stored', (error) => `failed ${error.code}`));
