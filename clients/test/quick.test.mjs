@@ -1,0 +1,584 @@
+// Tests the packaged Node client against stub servers. It needs retries.md in the working directory, and no Ottla server.
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { getEventListeners, once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import http from 'node:http';
+import { text } from 'node:stream/consumers';
+import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { Ottla } from 'ottla';
+import * as testing from 'ottla/testing';
+
+const range = (length) => Array.from({ length }, (_, n) => n);
+const never = () => new Promise(() => {});
+const it = (claim, body) => test(claim, { timeout: 90_000 }, body);
+
+const json = (body, status = 200) => ({ status, headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) });
+const problem = (status, code, retriable, headers) => ({
+  status,
+  headers: { 'Content-Type': 'application/problem+json', ...headers },
+  body: JSON.stringify({ status, code, retriable, may_be_appended: false }),
+});
+const gatewayError = (status = 404) => ({ status, body: 'page not found' });
+const stored = ({ body }) => json({ cluster: 'main', events: body.events.map((_, offset) => ({ partition: 0, offset })) }, 201);
+
+function deferred() {
+  let resolve;
+  return Object.assign(new Promise((action) => (resolve = action)), { resolve });
+}
+
+/** Starts a server whose `respond` gets each request and its index. Returns it with a client, and the client's warnings. */
+async function startStub(t, respond, options) {
+  const requests = [];
+  const server = http.createServer(async (incoming, response) => {
+    const body = await text(incoming).catch(() => undefined);
+    if (body === undefined) return;
+    const { pathname: path, searchParams: query } = new URL(incoming.url, 'http://stub');
+    const { method, url, headers } = incoming;
+    const request = { method, url, path, query, headers, body: body && JSON.parse(body), bytes: body.length, atMs: performance.now() };
+    const reply = await respond(request, requests.push(request) - 1);
+    response.writeHead(reply.status, reply.headers).end(reply.body);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  const url = `http://127.0.0.1:${server.address().port}`;
+  const warnings = [];
+  return { url, requests, warnings, ottla: new Ottla(url, { warn: (message) => warnings.push(message), ...options }) };
+}
+
+/** Runs a script that has `Ottla` in another process. Resolves to its output once it has ended by itself. */
+async function runScript(script, env) {
+  const args = ['--input-type=module', '-e', `import { Ottla } from 'ottla';\n${script}`];
+  return (await promisify(execFile)(process.execPath, args, { env, timeout: 25_000 })).stdout;
+}
+
+describe('the table of retries.md', () => {
+  const rows = [...readFileSync('retries.md', 'utf8').matchAll(/^\| `([\w-]+)` \| (\d+) \|(.*)\|$/gm)].map(([, name, status, rest]) => {
+    const [type, body, code, retried, mayBeAppended] = rest.split('|').map((cell) => cell.trim().replaceAll('`', ''));
+    const reply = { status: Number(status), headers: { 'Content-Type': type, Location: '/elsewhere' }, body };
+    return { name, reply, code, retriable: retried === 'yes', mayBeAppended: mayBeAppended === 'true' };
+  });
+
+  it('has rows', () => assert.ok(rows.length >= 18));
+
+  for (const { name, reply, code, retriable, mayBeAppended } of rows) {
+    it(name, async (t) => {
+      const { ottla, requests, warnings } = await startStub(t, (_, index) => (index === 1 ? problem(400, 'last', false) : reply));
+
+      await assert.rejects(ottla.publish('t', { value: 1 }), { code: retriable ? 'last' : code, mayBeAppended });
+
+      assert.deepEqual(requests.map((request) => request.path), Array(retriable ? 2 : 1).fill('/events'));
+      assert.equal(warnings.length, retriable ? 1 : 0);
+      if (retriable) await assert.rejects(ottla.topics.delete('t'), { code, retriable });
+    });
+  }
+});
+
+describe('retries', () => {
+  it('each change of the cause is logged once', async (t) => {
+    const replies = [gatewayError(), gatewayError(), gatewayError(521)];
+    const { ottla, warnings } = await startStub(t, (request) => replies.shift() ?? stored(request));
+    await ottla.publish('t', { value: 1 });
+    assert.deepEqual(warnings.map((warning) => warning.match(/: (\d+) page/)[1]), ['404', '521']);
+  });
+
+  for (const [form, header] of Object.entries({ seconds: () => '1', date: () => new Date(Date.now() + 2100).toUTCString() })) {
+    it(`Retry-After in the form of ${form} lengthens the backoff`, async (t) => {
+      const busy = () => problem(429, 'busy', true, { 'Retry-After': header() });
+      const { ottla, requests } = await startStub(t, (request, index) => (index === 0 ? busy() : stored(request)));
+      await ottla.publish('t', { value: 1 });
+      assert.ok(requests[1].atMs - requests[0].atMs > 900);
+    });
+  }
+
+  it('Retry-After delays neither another URL nor the deadline', async (t) => {
+    const busy = await startStub(t, () => problem(503, 'busy', true, { 'Retry-After': '60' }));
+    const idle = await startStub(t, stored);
+    await new Ottla(`${busy.url},${idle.url}`, { timeoutMs: 30_000, warn() {} }).publish('t', { value: 1 });
+
+    const publish = new Ottla(busy.url, { timeoutMs: 300, warn() {} }).publish('t', { value: 1 }, { signal: AbortSignal.timeout(30_000) });
+    await assert.rejects(publish, { name: 'OttlaError', retriable: true });
+  });
+
+  it('a request names the library and its version', async (t) => {
+    const { ottla, requests } = await startStub(t, stored);
+    await ottla.publish('t', { value: 1 });
+    const { version } = JSON.parse(readFileSync('node_modules/ottla/package.json', 'utf8'));
+    assert.equal(requests[0].headers['user-agent'], `ottla-node/${version}`);
+  });
+});
+
+/** Each call that has a deadline. */
+const calls = {
+  publish: (ottla, options) => ottla.publish('t', { value: 1 }, options),
+  send: (ottla, options) => ottla.producer('t', options).send({ value: 1 }),
+  transaction: (ottla, options) => ottla.transaction([{ topic: 't', value: 1 }], options),
+  read: (ottla, options) => ottla.read('t', options),
+  apply: (ottla, options) => ottla.apply('topics: []', options),
+  create: (ottla, options) => ottla.topics.create('t', {}, options),
+  describe: (ottla, options) => ottla.topics.describe('t', options),
+  list: (ottla, options) => ottla.topics.list(options).next(),
+  alter: (ottla, options) => ottla.topics.alter('t', {}, options),
+  delete: (ottla, options) => ottla.topics.delete('t', options),
+  attempts: (ottla, options) => ottla.webhooks.attempts('w', options).next(),
+  test: (ottla, options) => ottla.webhooks.test('w', options),
+  resend: (ottla, options) => ottla.webhooks.resend('w', { since: 0 }, options),
+  'jobs.list': (ottla, options) => ottla.jobs.list('q', 'dead', options).next(),
+  'jobs.describe': (ottla, options) => ottla.jobs.describe('q', 'id', options),
+  cancel: (ottla, options) => ottla.jobs.cancel('q', 'id', options),
+  runNow: (ottla, options) => ottla.jobs.runNow('q', 'id', options),
+  redrive: (ottla, options) => ottla.jobs.redrive('q', [{ topic: 't', partition: 0, offset: 0 }], options),
+  redriveAll: (ottla, options) => ottla.jobs.redriveAll('q', options),
+  clearKey: (ottla, options) => ottla.jobs.clearKey('q', 'k', options),
+  backfill: (ottla, options) => ottla.jobs.backfill('q', options),
+  request: (ottla, options) => ottla.request('GET', '/topic', undefined, options),
+};
+
+/** Rejects if the promise has not settled well before the 30 seconds that one attempt may take. */
+function beforeAttemptTimeout(promise) {
+  return Promise.race([promise, sleep(20_000, undefined, { ref: false }).then(() => assert.fail('The call has not ended.'))]);
+}
+
+describe('deadlines and cancellation', { concurrency: true }, () => {
+  it('each call ends at its deadline', async (t) => {
+    const { ottla } = await startStub(t, never, { timeoutMs: 200 });
+    const ends = Object.entries(calls).map(([name, call]) => assert.rejects(call(ottla), { code: 'no_response' }, name));
+    await beforeAttemptTimeout(Promise.all(ends));
+  });
+
+  it('each call can be cancelled', async (t) => {
+    const cancel = new AbortController();
+    const reason = new Error('enough');
+    const { ottla } = await startStub(t, (_, index) => {
+      if (index === Object.keys(calls).length - 1) cancel.abort(reason);
+      return never();
+    });
+
+    const ends = Object.entries(calls).map(([name, call]) => assert.rejects(call(ottla, { signal: cancel.signal }), reason, name));
+
+    assert.equal(getEventListeners(cancel.signal, 'abort').length, 1, 'Node warns of more than ten.');
+    await beforeAttemptTimeout(Promise.all(ends));
+  });
+
+  it('no call sends a request after its signal has aborted, or ignores a misplaced signal', async (t) => {
+    const { ottla, requests } = await startStub(t, () => problem(400, 'sent', false));
+    for (const [name, call] of Object.entries(calls)) {
+      await assert.rejects(call(ottla, { signal: AbortSignal.abort() }), { name: 'AbortError' }, name);
+      await assert.rejects(async () => call(ottla, AbortSignal.abort()), TypeError, name);
+    }
+    assert.deepEqual(requests, []);
+  });
+
+  it('no call takes the JSON of a gateway for a result', async (t) => {
+    const { url } = await startStub(t, () => json({ status: 'maintenance' }));
+    const ends = Object.entries(calls).filter(([name]) => name !== 'request').map(async ([name, call]) => {
+      const cancel = new AbortController();
+      const ottla = new Ottla(url, { warn: (message) => cancel.abort(new Error(message)) });
+      await assert.rejects(call(ottla, { signal: cancel.signal }), /200 .*maintenance/, name);
+    });
+    await Promise.all(ends);
+  });
+
+  it('a node that does not respond gets only its share of the deadline', async (t) => {
+    const [silent, healthy] = [await startStub(t, never), await startStub(t, stored)];
+    const ottla = new Ottla(`${silent.url},${healthy.url}`, { timeoutMs: 10_000, warn() {} });
+    await beforeAttemptTimeout(ottla.publish('t', { value: 1 }));
+  });
+
+  it('a read may wait beyond the deadline, and a linger is no part of it', async (t) => {
+    const afterDeadline = () => sleep(5100).then(() => json({ events: [], cursor: 'c' }));
+    const { ottla } = await startStub(t, (request) => (request.method === 'GET' ? afterDeadline() : stored(request)), { timeoutMs: 5000 });
+    await Promise.all([ottla.read('t', { waitMs: 20_000 }), ottla.producer('t', { lingerMs: 5100 }).send({ value: 1 })]);
+  });
+
+  it('cancelled calls keep no process alive', async (t) => {
+    const busy = problem(503, 'busy', true, { 'Retry-After': '60' });
+    const { url } = await startStub(t, ({ query }) => (query.get('topic') === 'busy' ? busy : never()));
+    const output = await runScript(`
+      const cancel = new AbortController();
+      const options = { signal: cancel.signal };
+      const ottla = new Ottla('${url}', { warn: () => setImmediate(() => cancel.abort()) });
+      const results = await Promise.allSettled([
+        ottla.publish('silent', {}, options),
+        ottla.publish('busy', {}, options),
+        ottla.producer('silent', { ...options, lingerMs: 3_600_000 }).send({}),
+        ottla.stream('busy', options).next(),
+      ]);
+      console.log(results.map((result) => result.status).join());`);
+    assert.equal(output, 'rejected,rejected,rejected,fulfilled\n');
+  });
+
+  it('workers and consumers stop although the server does not respond', async (t) => {
+    const lease = { topic: 't', partition: 0, offset: 0, delivery: 1, lease: 'l', value: 1 };
+    const replies = {
+      'POST /queue/busy/take': json({ events: [lease], lost: [], lease_ms: 600_000 }),
+      'POST /consumer': json({ consumer_id: 1 }),
+      'GET /events': json({ events: [lease], cursor: 'c', assignment: [{ partition: 0 }], revoking: [] }),
+    };
+    const stop = new AbortController();
+    const { ottla } = await startStub(t, ({ method, path }) => replies[`${method} ${path}`] ?? never());
+    const options = { group: 'g', signal: stop.signal };
+    let started = 0;
+    const handle = async () => {
+      if (++started === 3) stop.abort();
+      else await once(stop.signal, 'abort');
+      return [];
+    };
+
+    const loops = [ottla.consume('t', options, handle), ottla.transform('t', options, handle)];
+    await beforeAttemptTimeout(Promise.all([...loops, ottla.work('busy', handle, options), ottla.work('idle', handle, options)]));
+  });
+
+  it('a handler that outlasts the time for a stop is still acknowledged', async (t) => {
+    const job = { topic: 't', partition: 0, offset: 0, delivery: 1, lease: 'l' };
+    const { ottla, requests } = await startStub(t, () => json({ events: [job], lost: [], lease_ms: 600_000 }));
+    const stop = new AbortController();
+    const handle = () => {
+      stop.abort();
+      return sleep(8100);
+    };
+    await ottla.work('q', handle, { signal: stop.signal });
+    assert.deepEqual(requests.at(-1).body, { accept: 'l' });
+  });
+});
+
+describe('a token function', () => {
+  const requireToken = (token) => (request) =>
+    request.headers.authorization === `Bearer ${token()}` ? stored(request) : problem(401, 'unauthenticated', false);
+
+  it('is called once for all requests that used a token', async (t) => {
+    let valid = 1;
+    let issued = 0;
+    const { ottla, warnings } = await startStub(t, requireToken(() => valid), { token: async () => String(++issued) });
+    const publishMany = () => Promise.all(range(10).map(() => ottla.publish('t', { value: 1 })));
+
+    await publishMany();
+    valid = 2;
+    await publishMany();
+
+    assert.deepEqual([issued, warnings], [2, []]);
+  });
+
+  it('is called again after a failure, a malformed token and a second 401, and no token is logged', async (t) => {
+    const results = [() => assert.fail('offline'), () => 'secret\n', () => 'secret', () => 'secret', () => 'valid'];
+    const { ottla, warnings } = await startStub(t, requireToken(() => 'valid'), { token: () => results.shift()() });
+
+    await ottla.publish('t', { value: 1 });
+
+    assert.match(warnings.join(), /token function failed: offline.*new token was rejected/);
+    assert.doesNotMatch(warnings.join(), /secret/);
+  });
+
+  it('is not called for the 401 of a gateway', async (t) => {
+    let issued = 0;
+    const respond = (request, index) => (index === 0 ? gatewayError(401) : stored(request));
+    const { ottla } = await startStub(t, respond, { token: () => `t${++issued}` });
+    await ottla.publish('t', { value: 1 });
+    assert.equal(issued, 1);
+  });
+
+  it('that never returns blocks neither the deadline nor the next call', async (t) => {
+    const { ottla } = await startStub(t, stored, { token: never, timeoutMs: 100 });
+    await assert.rejects(ottla.publish('t', { value: 1 }), { code: /token_failed|no_response/, mayBeAppended: false });
+
+    const cancel = new AbortController();
+    const token = () => (cancel.signal.aborted ? 'valid' : (cancel.abort(), never()));
+    const patient = (await startStub(t, stored, { token })).ottla;
+    await assert.rejects(patient.publish('t', { value: 1 }, { signal: cancel.signal }), { name: 'AbortError' });
+    await beforeAttemptTimeout(patient.publish('t', { value: 1 }));
+  });
+});
+
+describe('a producer', () => {
+  it('logs the first failure of each kind', async (t) => {
+    const { ottla, warnings } = await startStub(t, ({ body }) => problem(404, body.events[0].value, false));
+    const producer = ottla.producer('t');
+    for (const value of ['one', 'one', 'two', 'one']) await producer.send({ value }).catch(() => {});
+    assert.deepEqual(warnings.map((warning) => warning.match(/topic t failed with (\w+)/)[1]), ['one', 'two']);
+  });
+
+  for (const [writer, tooLarge] of Object.entries({ gateway: gatewayError(413), Ottla: problem(413, 'batch_too_large', false) })) {
+    it(`keeps the smaller size after a 413 of ${writer}`, async (t) => {
+      const { ottla, requests } = await startStub(t, (request) => (request.bytes > 1000 ? tooLarge : stored(request)));
+      const producer = ottla.producer('t');
+      const sendMany = () => Promise.all(range(64).map((key) => producer.send({ key, value: 'x'.repeat(100) })));
+      await sendMany();
+      const firstRound = requests.splice(0).filter((request) => request.bytes <= 1000);
+
+      await sendMany();
+
+      assert.deepEqual(firstRound.flatMap(({ body }) => body.events.map((event) => event.key)), range(64));
+      assert.ok(requests.filter((request) => request.bytes > 1000).length <= 1);
+    });
+  }
+
+  it('keeps its size after an event that is too large for the topic', async (t) => {
+    const tooLarge = problem(413, 'record_too_large', false);
+    const respond = (request) => (request.body.events.some((event) => event.value) ? tooLarge : stored(request));
+    const { ottla, requests } = await startStub(t, respond);
+    const producer = ottla.producer('t', { lingerMs: 3_600_000 });
+    await Promise.allSettled([...range(8).map((n) => producer.send({ value: n === 0 })), producer.flush()]);
+
+    await Promise.all([...range(8).map(() => producer.send({})), producer.flush()]);
+
+    assert.equal(requests.at(-1).body.events.length, 8);
+  });
+});
+
+describe('values', () => {
+  it('that JSON would change are rejected before anything is sent', async (t) => {
+    const { ottla, requests } = await startStub(t, () => problem(400, 'sent', false));
+    for (const bad of [NaN, Infinity, -Infinity, new Date('31.01.2030'), new Map([[1, 2]]), new Set([1]), Promise.resolve(1)]) {
+      const fields = ['delay_ms', 'due_at', 'timestamp', 'partition', 'key', 'id', 'schema_id', 'value'].map((name) => ({ [name]: bad }));
+      for (const event of [...fields, { value: { deep: [bad] } }, { headers: { name: bad } }, { value: [Buffer.from('nested')] }]) {
+        await assert.rejects(ottla.publish('t', event), TypeError);
+        await assert.rejects(ottla.transaction([{ topic: 't', ...event }]), TypeError);
+        assert.throws(() => ottla.producer('t').send(event), TypeError);
+      }
+      await assert.rejects(ottla.jobs.reschedule('q', 'id', { due_at: bad }), /"due_at"/);
+      await assert.rejects(ottla.topics.alter('t', { retention_ms: bad }), TypeError);
+      await assert.rejects(ottla.webhooks.resend('w', { since: 0, until: bad }), TypeError);
+      await assert.rejects(ottla.read('t', { maxEvents: bad }), TypeError);
+      await assert.rejects(ottla.consume('t', { group: 'g', sessionTimeoutMs: bad }, () => {}), TypeError);
+    }
+    await assert.rejects(ottla.read('t', { waitMs: NaN }), RangeError);
+    for (const name of ['lingerMs', 'batchBytes', 'bufferBytes']) assert.throws(() => ottla.producer('t', { [name]: NaN }), RangeError);
+    for (const timeoutMs of [NaN, 0, '5']) assert.throws(() => new Ottla('http://localhost', { timeoutMs }), RangeError);
+    assert.deepEqual(requests, []);
+  });
+
+  it('and keys that are binary are sent as bytes', async (t) => {
+    const { ottla, requests } = await startStub(t, stored);
+    const bytes = new Uint8Array([0, 0xff, 0, 0xfe, 0]).subarray(1, 4);
+    for (const form of [bytes, Buffer.from(bytes), bytes.slice().buffer]) await ottla.publish('t', { key: form, value: form });
+    assert.deepEqual(requests.map(({ body }) => body.events[0]), Array(3).fill({ key_base64: '/wD+', value_base64: '/wD+' }));
+  });
+});
+
+/** The coordinator of a group with one member. Its cursors are the positions as JSON. */
+class Group {
+  assignment = [0, 1];
+  revoking = [];
+  committed = [0, 0];
+  /** The events that transactions have stored. */
+  results = [];
+  #announced = [];
+
+  constructor(endOffset, pageSize = endOffset) {
+    Object.assign(this, { endOffset, pageSize });
+  }
+
+  revoke(partition) {
+    this.assignment = this.assignment.filter((each) => each !== partition);
+    this.revoking.push(partition);
+  }
+
+  respond({ method, path, query, body }) {
+    if (method === 'DELETE') return { status: 204 };
+    if (path === '/consumer') return json({ consumer_id: 1 }, 201);
+    if (path === '/events') return this.#poll(query);
+    if (path.endsWith('/heartbeat')) return json(this.#membership());
+    if (method === 'GET') return json({ partitions: this.committed.map((committed, partition) => ({ partition, committed })) });
+    const offsets = body.offsets ?? JSON.parse(body.cursor);
+    const owned = [...this.assignment, ...this.revoking];
+    if (!offsets.every(({ partition }) => owned.includes(partition))) return problem(409, 'not_assigned', false);
+    for (const { partition, offset } of offsets) this.committed[partition] = Math.max(offset, body.cursor ? this.committed[partition] : 0);
+    this.results.push(...(body.events ?? []));
+    return json({ committed: true });
+  }
+
+  #poll(query) {
+    this.revoking = this.revoking.filter((partition) => !this.#announced.includes(partition));
+    this.#announced = [...this.revoking];
+    const starts = JSON.parse(query.get('cursor') ?? '[]');
+    const maxEvents = query.get('max_events') ?? Infinity;
+    const events = [];
+    const positions = this.assignment.map((partition) => {
+      let offset = Math.max(starts.find((start) => start.partition === partition)?.offset ?? 0, this.committed[partition]);
+      const end = Math.min(this.endOffset, offset + this.pageSize);
+      while (offset < end && events.length < maxEvents) events.push({ topic: 't', partition, offset: offset++ });
+      return { partition, offset };
+    });
+    return json({ consumer_id: 1, ...this.#membership(), events, cursor: JSON.stringify(positions) });
+  }
+
+  #membership() {
+    const named = (partitions) => partitions.map((partition) => ({ topic: 't', partition }));
+    return { assignment: named(this.assignment), revoking: named(this.revoking) };
+  }
+}
+
+const SESSION_MS = 3_600_000;
+
+/**
+ * Runs `consume` or `transform` until the handler has seen the last event of partition 1. `duringFirst` runs in the first handler, and
+ * gets a function that makes the client complete a heartbeat. Returns the handled events as "PARTITION/OFFSET".
+ */
+async function runMember(t, method, group, duringFirst) {
+  const { ottla } = await startStub(t, (request) => group.respond(request));
+  const intervals = t.mock.method(globalThis, 'setInterval').mock;
+  const heartbeat = () => intervals.calls.find((call) => call.arguments[1] === SESSION_MS / 3).arguments[0]();
+  const stop = new AbortController();
+  const handled = [];
+  await ottla[method]('t', { group: 'g', sessionTimeoutMs: SESSION_MS, signal: stop.signal }, async ({ partition, offset }) => {
+    if (handled.push(`${partition}/${offset}`) === 1) await duringFirst(heartbeat);
+    if (partition === 1 && offset === group.endOffset - 1) stop.abort();
+    return [{ topic: 'results', value: `${partition}/${offset}` }];
+  });
+  return handled;
+}
+
+describe('a consumer', () => {
+  for (const method of ['consume', 'transform']) {
+    it(`starts no handler for a partition that a heartbeat lacks: ${method}`, async (t) => {
+      const group = new Group(2);
+      const handled = await runMember(t, method, group, (heartbeat) => {
+        group.assignment = [1];
+        return heartbeat();
+      });
+      assert.deepEqual([handled, group.committed], [['0/0', '1/0', '1/1'], [0, 2]]);
+    });
+
+    it(`gives up a revoked partition without finishing its page: ${method}`, async (t) => {
+      const group = new Group(2);
+      const handled = await runMember(t, method, group, (heartbeat) => {
+        group.revoke(0);
+        return heartbeat();
+      });
+      assert.deepEqual([handled, group.revoking], [['0/0', '1/0', '1/1'], []]);
+      assert.deepEqual(group.committed, [method === 'consume' ? 1 : 0, 2]);
+      assert.deepEqual(group.results.map((result) => result.value), method === 'consume' ? [] : ['1/0', '1/1']);
+    });
+  }
+
+  for (const [cause, clock] of Object.entries({ freeze: performance, suspension: Date })) {
+    it(`drops its page after a ${cause}, and does not lower the offsets of a partition that it has regained`, async (t) => {
+      const group = new Group(4);
+      const handled = await runMember(t, 'consume', group, (heartbeat) => {
+        const now = clock.now.bind(clock);
+        t.mock.method(clock, 'now', () => now() + SESSION_MS);
+        group.committed = [3, 3];
+        return heartbeat();
+      });
+      assert.deepEqual([handled, group.committed], [['0/0', '0/3', '1/3'], [4, 4]]);
+    });
+  }
+
+  it('commits within a page, while a handler runs', async (t) => {
+    const group = new Group(3);
+    const committed = deferred();
+    const { ottla } = await startStub(t, (request) => {
+      if (request.path === '/offset') committed.resolve(request.body.offsets);
+      return group.respond(request);
+    });
+    const stop = new AbortController();
+
+    await ottla.consume('t', { group: 'g', signal: stop.signal }, async ({ offset }) => {
+      if (offset === 0) return;
+      stop.abort();
+      assert.deepEqual(await beforeAttemptTimeout(committed), [{ topic: 't', partition: 0, offset: 1 }]);
+    });
+  });
+
+  for (const seed of [1, 2, 3]) {
+    it(`skips nothing, and handles only what it owns, despite revocations and lost responses: seed ${seed}`, async (t) => {
+      let state = seed;
+      const random = (bound) => (state = (state * 48271) % 0x7fffffff) % bound;
+      const group = new Group(40, 3);
+      const stop = new AbortController();
+      const handled = [0, 0];
+      const { ottla } = await startStub(t, (request) => {
+        const absent = range(2).find((partition) => ![...group.assignment, ...group.revoking].includes(partition));
+        if (request.path === '/events' && group.revoking.length === 0 && random(3) === 0) {
+          if (absent === undefined) group.revoke(random(2));
+          else group.assignment.push(absent);
+        }
+        const fault = random(12);
+        const reply = fault === 0 ? gatewayError() : group.respond(request);
+        if (group.committed.some((offset, partition) => offset > handled[partition])) stop.abort('An unhandled event was committed.');
+        if (group.committed.every((offset) => offset === group.endOffset)) stop.abort('done');
+        return fault === 1 ? gatewayError() : reply;
+      });
+
+      await ottla.consume('t', { group: 'g', sessionTimeoutMs: SESSION_MS, signal: stop.signal }, ({ partition, offset }) => {
+        assert.deepEqual([group.assignment.includes(partition), group.revoking], [true, []]);
+        assert.ok(offset <= handled[partition], `${partition}/${handled[partition]} was skipped.`);
+        handled[partition] = Math.max(handled[partition], offset + 1);
+      });
+
+      assert.equal(stop.signal.reason, 'done');
+    });
+  }
+});
+
+describe('a forward proxy', () => {
+  it('gets the requests that the variables select', async (t) => {
+    const proxy = await startStub(t, stored);
+    const direct = await startStub(t, stored);
+    const routes = [
+      [{ HTTP_PROXY: proxy.url }, 'http://upper.test'],
+      [{ http_proxy: proxy.url.replace('http://', ''), HTTP_PROXY: 'http://unused.test' }, 'http://lower.test'],
+      [{ HTTP_PROXY: proxy.url, NO_PROXY: 'lain.test, plain.test:81' }, 'http://plain.test'],
+      [{ HTTP_PROXY: proxy.url }, direct.url],
+      // Linux connects this address to the local host.
+      ...['*', 'other.test, 0.0.0.0'].map((no_proxy) => [{ HTTP_PROXY: proxy.url, no_proxy }, direct.url.replace('127.0.0.1', '0.0.0.0')]),
+      [{ HTTPS_PROXY: proxy.url }, direct.url.replace('127.0.0.1', '0.0.0.0')],
+    ];
+
+    await runScript(`
+      for (const [variables, url] of ${JSON.stringify(routes)}) {
+        process.env = variables;
+        await new Ottla(url, { timeoutMs: 20_000 }).publish('t', { value: 1 });
+      }`, {});
+
+    assert.deepEqual(proxy.requests.map(({ url }) => new URL(url).host), ['upper.test', 'lower.test', 'plain.test']);
+    assert.equal(direct.requests.length, 4);
+  });
+
+  it('gets its credentials, and errors name it without them', async (t) => {
+    const proxy = await startStub(t, () => gatewayError(407));
+    const output = await runScript(
+      `await new Ottla('http://ottla.test').topics.delete('t').catch((error) => console.log(error.message));
+      process.env.HTTP_PROXY = 'socks5://ada:s%40cret@proxy.test';
+      try { new Ottla('http://ottla.test'); } catch (error) { console.log(error.message); }
+      process.env.NO_PROXY = '.ottla.test';
+      new Ottla('http://eu.ottla.test,http://ottla.test');`,
+      { HTTP_PROXY: proxy.url.replace('//', '//ada:s%40cret@') },
+    );
+
+    assert.equal(proxy.requests[0].headers['proxy-authorization'], `Basic ${btoa('ada:s@cret')}`);
+    assert.match(output, new RegExp(`through the proxy ${proxy.url}.*407.*HTTP_PROXY must look like`, 's'));
+    assert.doesNotMatch(output, /cret/);
+  });
+});
+
+it('require and import load the same classes, and no dependency', async () => {
+  const script = `
+    const required = require('ottla');
+    require('ottla/testing');
+    new required.Ottla('http://ottla.test');
+    import('ottla').then((imported) => {
+      const names = Object.keys(required).filter((name) => imported[name] === required[name]);
+      console.log(names.sort().join(), Object.keys(require.cache).some((path) => path.includes('undici')));
+    });`;
+  const flags = ['--no-experimental-require-module'].filter((flag) => process.allowedNodeEnvironmentFlags.has(flag));
+
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=commonjs', '-e', script], { env: {} });
+
+  assert.equal(stdout, 'Ottla,OttlaError,Postpone,Producer,Rejected,RetryLater,traceContextOf,withTraceContext false\n');
+});
+
+it('a unit test can construct an event and a job', async () => {
+  const event = testing.createEvent({ key: 'ada', value: { cents: 12 } });
+  assert.deepEqual([event.topic, event.offset, event.key, event.rawValue], ['test', 0, 'ada', '{"cents":12}']);
+  assert.notEqual(event.uid, testing.createEvent().uid);
+
+  const job = testing.createJob({ value: 1, delivery: 3 });
+  await assert.rejects(job.acceptWith([{ topic: 'results', value: NaN }]), TypeError);
+  await job.acceptWith([{ topic: 'results', value: 2 }]);
+  assert.deepEqual([job.delivery, job.leaseLost.aborted, job.acceptedWith], [3, false, [{ topic: 'results', value: 2 }]]);
+  await assert.rejects(job.acceptWith([]), /already been accepted/);
+  await assert.rejects(testing.createJob({ leaseLost: AbortSignal.abort() }).acceptWith([]), { code: 'lease_lost' });
+});
