@@ -5,16 +5,21 @@ import os
 import signal
 import sys
 from contextlib import suppress
+from pathlib import Path
 
-from ottla import AsyncOttla, NewEvent, Postpone, Rejected, RetryLater
+from ottla import AsyncOttla, NewEvent, OttlaError, Postpone, Rejected, RetryLater
 
 mode, name, handler_name, concurrency = sys.argv[1:]
-ottla = AsyncOttla(os.environ["OTTLA_URL"])
+options = {"timeout": int(os.environ.get("TIMEOUT_MS", 120_000)) / 1000}
+if "TOKEN_PATH" in os.environ:
+    options["token"] = Path(os.environ["TOKEN_PATH"]).read_text
+session_timeout = int(os.environ.get("SESSION_TIMEOUT_MS", 45_000)) / 1000
+ottla = AsyncOttla(os.environ["OTTLA_URL"], **options)
 stop = asyncio.Event()
 
 
 def on_sigterm(main_task):
-    if stop.is_set():
+    if stop.is_set() or mode == "publish":
         main_task.cancel()
     stop.set()
     print("stopping", file=sys.stderr)
@@ -49,6 +54,8 @@ async def handle(job):
             raise Postpone(3600, "busy")
         case "accept-with":
             await job.accept_with([NewEvent(f"{name}-results", "result")])
+        case "slow":
+            await asyncio.sleep(0.25)
         case "wait":
             while not os.path.exists(os.environ["FINISH_FILE"]):
                 await asyncio.sleep(0.05)
@@ -67,14 +74,30 @@ async def async_generator(job):
     yield
 
 
+async def one():
+    await ottla.publish(name, "x")
+
+
+async def many():
+    async with ottla.producer(name) as producer:
+        for _ in range(int(concurrency)):
+            await producer.send("x" * 4000)
+
+
 async def main():
     asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, on_sigterm, asyncio.current_task())
     handler = globals()[handler_name]
     match mode:
+        case "publish":
+            try:
+                await handler()
+                print("stored")
+            except OttlaError as error:
+                print("failed", error.code)
         case "work":
             await ottla.work(name, handler, concurrency=int(concurrency), stop=stop)
         case "consume":
-            await ottla.consume(name, handler, group=name, stop=stop)
+            await ottla.consume(name, handler, group=name, session_timeout=session_timeout, stop=stop)
         case "read":
             async for event in ottla.stream(name):
                 await handler(event)

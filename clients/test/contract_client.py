@@ -7,16 +7,21 @@ import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
-from ottla import NewEvent, Ottla, Postpone, Rejected, RetryLater
+from ottla import NewEvent, Ottla, OttlaError, Postpone, Rejected, RetryLater
 
 mode, name, handler_name, concurrency = sys.argv[1:]
-ottla = Ottla(os.environ["OTTLA_URL"])
+options = {"timeout": int(os.environ.get("TIMEOUT_MS", 120_000)) / 1000}
+if "TOKEN_PATH" in os.environ:
+    options["token"] = Path(os.environ["TOKEN_PATH"]).read_text
+session_timeout = int(os.environ.get("SESSION_TIMEOUT_MS", 45_000)) / 1000
+ottla = Ottla(os.environ["OTTLA_URL"], **options)
 stop = threading.Event()
 
 
 def on_sigterm(*_):
-    if stop.is_set():
+    if stop.is_set() or mode == "publish":
         raise KeyboardInterrupt
     stop.set()
     print("stopping", file=sys.stderr)
@@ -45,8 +50,12 @@ def handle(job):
             raise Postpone(3600, "busy")
         case "accept-with":
             job.accept_with([NewEvent(f"{name}-results", "result")])
+        case "slow":
+            time.sleep(0.25)
         case "wait":
-            while not os.path.exists(os.environ["FINISH_FILE"]):
+            # The calling thread cannot be replaced, so a handler on it must end at the time limit.
+            must_end = job.lease_lost if mode == "work" and concurrency == "1" else threading.Event()
+            while not os.path.exists(os.environ["FINISH_FILE"]) and not must_end.is_set():
                 time.sleep(0.05)
         case "wait-for-lost-lease" if job.delivery == 1:
             job.lease_lost.wait()
@@ -73,13 +82,29 @@ def wrapped_coroutine(job):
     return coroutine(job)
 
 
+def one():
+    ottla.publish(name, "x")
+
+
+def many():
+    with ottla.producer(name) as producer:
+        for _ in range(int(concurrency)):
+            producer.send("x" * 4000)
+
+
 signal.signal(signal.SIGTERM, on_sigterm)
 handler = globals()[handler_name]
 match mode:
+    case "publish":
+        try:
+            handler()
+            print("stored")
+        except OttlaError as error:
+            print("failed", error.code)
     case "work":
         ottla.work(name, handler, concurrency=int(concurrency), stop=stop)
     case "consume":
-        ottla.consume(name, handler, group=name, stop=stop)
+        ottla.consume(name, handler, group=name, session_timeout=session_timeout, stop=stop)
     case "read":
         for event in ottla.stream(name):
             handler(event)

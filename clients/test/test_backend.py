@@ -1,15 +1,15 @@
-"""Tests resources, jobs, filters, transactions and tracing through `AsyncOttla`, which calls `Ottla`. qa/checks/libraries runs this file."""
+"""Tests resources, jobs, filters, transactions and tracing through `AsyncOttla`. qa/checks/libraries runs this file."""
 
 import asyncio
 import json
 import logging
 import random
+import resource
 import threading
 import time
 import unittest
 from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from unittest.mock import patch
 
 from ottla import AsyncOttla, NewEvent, OttlaError, use_trace_context
 from ottla.testing import TemporaryServer
@@ -205,11 +205,6 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(await webhooks.resend(self.name, attempt), {"count": 1, "pending": 0})
         self.assertEqual(await webhooks.resend_range(self.name, datetime(2000, 1, 1, tzinfo=UTC)), {"count": 60, "pending": 1})
 
-    async def test_continues_a_resend_when_the_queue_has_space_again(self):
-        first, last = {"count": 1000, "pending": 0, "next_cursor": "a-1000"}, {"count": 5, "pending": 0, "next_cursor": None}
-        with patch("ottla._transport.Transport.request", side_effect=[first, OttlaError("too_many_queues", "full"), last]):
-            self.assertEqual(await self.ottla.webhooks.resend_range("hook", datetime.now(UTC)), {"count": 1005, "pending": 0})
-
     async def test_filters_reads_and_streams(self):
         await self.fill([{}, {"n": 5}, {"n": 1}, {"n": 6}])
         page = await self.ottla.read(self.name, filter="value.n > 2", max_events=1)
@@ -219,6 +214,25 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         error = await self.error_of(self.ottla.read(self.name, filter="key == absent"))
         self.assertEqual((error.code, error.column), ("invalid_filter", 8))
         self.assertRaises(TypeError, server.client.consume, self.name, print, group="g", filtre="true")
+
+    async def test_continues_after_the_cursor_of_any_event(self):
+        await self.fill(range(3))
+        streamed = await anext(self.ottla.stream(self.name))
+        second, _ = (await self.ottla.read(self.name, cursor=streamed.cursor)).events
+        self.assertEqual([streamed.value, second.value, next(server.client.stream(self.name, cursor=second.cursor)).value], [0, 1, 2])
+
+    async def test_publishes_while_a_thousand_reads_wait(self):
+        _, hard_limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (hard_limit, hard_limit))
+        thread_count = threading.active_count()
+        reads = [asyncio.create_task(self.ottla.read(self.name, wait=20)) for _ in range(1000)]
+        await asyncio.sleep(0)
+
+        await self.ottla.publish(self.name, "news")
+
+        # A publish that had to wait for a read would come too late for that one.
+        self.assertEqual([[event.value for event in page.events] for page in await asyncio.gather(*reads)], [["news"]] * 1000)
+        self.assertLess(threading.active_count(), thread_count + 10)
 
     async def test_preserves_the_text_of_values(self):
         rng = random.Random(1)

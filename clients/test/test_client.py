@@ -22,7 +22,6 @@ from contextlib import contextmanager, suppress
 from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from itertools import islice
-from unittest.mock import patch
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
@@ -239,23 +238,25 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(self.stored(), [1] * 41)
 
     def test_forked_children_do_not_reuse_the_sequences_of_their_parent(self):
-        # Calling the C library directly skips Python's fork hooks, as uWSGI does.
-        program = f"""if True:
-            import ctypes, os
-            from ottla import Ottla
-            ottla = Ottla("{self.url}")
-            ottla.publish("{self.topic}", 1, key="k")
-            for fork in os.fork, ctypes.PyDLL(None).fork:
-                child = fork()
+        # uWSGI forks without running the hooks.
+        for setup in "pass", "os.register_at_fork = lambda **hooks: None":
+            program = f"""if True:
+                import asyncio, os, random
+                {setup}
+                from ottla import Ottla
+                ottla = Ottla("{self.url}")
+                ottla.publish("{self.topic}", 1, key="k")
+                child = os.fork()
                 ottla.publish("{self.topic}", 1, key="k")
                 os.waitpid(child, 0) if child else os._exit(0)"""
-        subprocess.run([sys.executable, "-c", program], check=True)
-        self.assertEqual(self.stored(), [1] * 5)
+            subprocess.run([sys.executable, "-c", program], check=True)
+        self.assertEqual(self.stored(), [1] * 6)
 
     def test_does_not_reuse_the_sequence_of_an_abandoned_request(self):
-        self.drop_response("^POST")
+        self.drop_response("^POST", lambda: setattr(self.proxy, "max_body_bytes", 0))
         with self.assert_fails(may_be_appended=True):
-            Ottla(self.url, retry_for=0).publish(self.topic, 1, key="k")
+            self.ottla.publish(self.topic, 1, key="k")
+        self.proxy.max_body_bytes = math.inf
         self.ottla.publish(self.topic, 1, key="k")
         self.assertEqual(self.stored(), [1, 1])
 
@@ -405,9 +406,10 @@ class ClientTest(unittest.TestCase):
     def test_reports_whether_a_failed_event_may_be_stored(self):
         with self.assert_fails(code="topic_not_found", status=404, may_be_appended=False):
             self.ottla.publish("absent", 1)
-        self.drop_response("^POST")
+        self.proxy.intercept = lambda body: True
         with self.assert_fails(code="no_response", may_be_appended=True):
-            Ottla(self.url, retry_for=0).publish(self.topic, 1)
+            Ottla(self.url, timeout=2).publish(self.topic, 1)
+        self.proxy.intercept = lambda body: False
         self.drop_response("^POST", lambda: self.direct.request("DELETE", f"/topic/{self.topic}"))
         with self.assert_fails(code="topic_not_found", may_be_appended=True):
             self.ottla.publish(self.topic, 1)
@@ -457,33 +459,3 @@ class ClientTest(unittest.TestCase):
         self.assertRaises(ValueError, Ottla, "localhost:8080")
         self.assertRaises(ValueError, Ottla, self.url, token="secret\n")
         self.assertRaises(ValueError, self.ottla.producer(self.topic).send, float("nan"))
-
-
-class ConnectionTest(unittest.TestCase):
-    def test_does_not_reuse_an_old_connection_while_another_stays_in_use(self):
-        connections = set()
-        both_arrived = threading.Barrier(2)
-
-        class Handler(Proxy):
-            protocol_version = "HTTP/1.1"
-
-            def do_GET(self):
-                connections.add(self.client_address)
-                if self.path == "/concurrent":
-                    both_arrived.wait()
-                self.send_response(204)
-                self.end_headers()
-
-        endpoint = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Handler))
-        threading.Thread(target=endpoint.serve_forever, args=[0.05]).start()
-        self.addCleanup(endpoint.shutdown)
-        monotonic = self.enterContext(patch("ottla._transport.time")).monotonic
-        monotonic.return_value = 0
-        ottla = self.enterContext(Ottla(f"http://127.0.0.1:{endpoint.server_port}"))
-        pool = self.enterContext(ThreadPoolExecutor(2))
-
-        for seconds, paths in (0, ["/concurrent"] * 2), (3, ["/single"]), (6, ["/concurrent"] * 2):
-            monotonic.return_value = seconds
-            list(pool.map(lambda path: ottla.request("GET", path), paths))
-
-        self.assertEqual(len(connections), 3)

@@ -1,16 +1,16 @@
-"""A dependency-free client for the Ottla HTTP API. Durations are in seconds, unless their name gives a unit. See docs/clients.md."""
+"""A client for the Ottla HTTP API. Durations are in seconds, unless their name gives a unit. See docs/clients.md."""
 
 from . import models
-from ._asyncio import AsyncJob, AsyncOttla, AsyncProducer
+from ._asyncio import AsyncOttla
 from ._client import Ottla
+from ._errors import OttlaError
 from ._events import Event, NewEvent, Receipt
-from ._job import Job, Postpone, Rejected, RetryLater
+from ._job import AsyncJob, Job, Postpone, Rejected, RetryLater
 from ._jobs import JobDescription
-from ._producer import Producer
+from ._producer import AsyncProducer, Producer
 from ._reader import Page
 from ._trace import use_trace_context
 from ._transaction import TransactionReceipt
-from ._transport import OttlaError
 
 __all__ = [
     "AsyncJob",

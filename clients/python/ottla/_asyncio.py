@@ -2,62 +2,66 @@
 
 import asyncio
 import ssl
-import threading
-from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable
-from contextlib import closing
-from dataclasses import dataclass, field
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping
 from datetime import datetime
-from typing import Self, Unpack
+from typing import Any, Self, Unpack
 
-from ._bridge import HandlerTasks, RequestPool
-from ._client import Ottla
-from ._consumer import GroupOptions
+from ._buffer import Limits
+from ._consumer import Consumer, GroupReader, Transformer
 from ._events import Event, Headers, NewEvent, Receipt
-from ._handler import require_callable
-from ._job import Job
-from ._jobs import Jobs
-from ._producer import Producer
-from ._reader import TopicReader
-from ._resources import IncomingWebhooks, Queues, Topics, Webhooks
-from ._threads import DaemonExecutor
+from ._handler import await_handler, in_own_task, require_callable
+from ._http import close_connections
+from ._job import AsyncJob
+from ._jobs import AsyncJobs
+from ._lease import QueueClient
+from ._loop import run_async
+from ._member import GroupOptions
+from ._producer import AsyncProducer
+from ._reader import Page, TopicReader
+from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks, apply_manifest
+from ._runners import work_async
+from ._sender import PendingEvent, publish
 from ._trace import Tracer
+from ._transaction import TransactionReceipt, prepare_transaction
+from ._transport import Request, Transport, is_anything
+from .models import ManifestChanges
 
 
-@dataclass(frozen=True)
-class AsyncJob(Event):
-    """An event that a queue has leased to this worker. Its handler is cancelled if the lease is lost, and at the queue's time limit.
+class AsyncOttla:
+    """`Ottla` for asyncio. Its methods have the same parameters and errors. Await them, and iterate over lists with `async for`.
 
-    Stability: experimental.
-    """
-
-    #: The attempt number, starting at 1.
-    delivery: int
-    _job: Job = field(compare=False, repr=False)
-    _pool: RequestPool = field(compare=False, repr=False)
-
-    async def accept_with(self, events: Iterable[NewEvent]) -> None:
-        """See `Job.accept_with`."""
-        await self._pool.wrap(self._job.accept_with)(list(events))
-
-
-class AsyncProducer:
-    """Publishes events in batches, in the order of the calls to `send`. Leaving an `async with` block flushes it.
+    Handlers are tasks of the caller's event loop. All requests run on one other event loop, so leases and sessions are renewed even while
+    the caller's is blocked, and a client works on any number of loops. A cancelled call aborts its request, which may still take effect.
 
     Stability: experimental.
     """
 
-    def __init__(self, producer: Producer) -> None:
-        self._producer = producer
-        self._pool = RequestPool(1)  # A single thread preserves the order.
+    def __init__(
+        self,
+        urls: str,
+        *,
+        token: str | Callable[[], str] | None = None,
+        tls: ssl.SSLContext | None = None,
+        cluster: str | None = None,
+        timeout: float = 120,
+        trace_context: Tracer | None = None,
+    ) -> None:
+        self._transport = Transport(urls, token, tls, cluster, timeout, trace_context)
+        self.topics = AsyncTopics(self._transport)
+        self.queues = AsyncQueues(self._transport)
+        self.jobs = AsyncJobs(self._transport)
+        self.webhooks = AsyncWebhooks(self._transport)
+        self.incoming_webhooks = AsyncIncomingWebhooks(self._transport)
 
     async def __aenter__(self) -> Self:
         return self
 
     async def __aexit__(self, *raised: object) -> None:
-        await self.flush()
+        await self.close()
 
-    async def send(
+    async def publish(
         self,
+        topic: str,
         value: object,
         *,
         id: str | None = None,
@@ -68,12 +72,11 @@ class AsyncProducer:
         due_at: datetime | None = None,
         schema_id: int | None = None,
         key_schema_id: int | None = None,
-    ) -> asyncio.Future[Receipt]:
-        """Buffers an event, waiting while the buffer is full. Returns a future for its receipt. See `Ottla.publish` for the arguments."""
-        send = self._pool.wrap(self._producer.send)
-        future = await send(
+    ) -> Receipt:
+        """See `Ottla.publish`."""
+        content = NewEvent(
+            topic,
             value,
-            id=id,
             key=key,
             headers=headers,
             partition=partition,
@@ -82,123 +85,16 @@ class AsyncProducer:
             schema_id=schema_id,
             key_schema_id=key_schema_id,
         )
-        return asyncio.wrap_future(future)
+        event = PendingEvent(content, id, self._transport.trace_context())
+        return await run_async(publish(self._transport, topic, event))
 
-    async def flush(self) -> None:
-        """Sends the buffered events immediately, and waits for their results. Raises the first error since the last flush."""
-        await self._pool.wrap(self._producer.flush)()
-
-
-class AsyncTopics:
-    """`Topics` for asyncio. Stability: experimental."""
-
-    def __init__(self, topics: Topics, pool: RequestPool) -> None:
-        self.create = pool.wrap(topics.create)
-        self.describe = pool.wrap(topics.describe)
-        self.list = pool.wrap_iterator(topics.list)
-        self.alter = pool.wrap(topics.alter)
-        self.delete = pool.wrap(topics.delete)
-
-
-class AsyncQueues:
-    """`Queues` for asyncio. Stability: experimental."""
-
-    def __init__(self, queues: Queues, pool: RequestPool) -> None:
-        self.create = pool.wrap(queues.create)
-        self.describe = pool.wrap(queues.describe)
-        self.list = pool.wrap_iterator(queues.list)
-        self.alter = pool.wrap(queues.alter)
-        self.delete = pool.wrap(queues.delete)
-
-
-class AsyncJobs:
-    """`Jobs` for asyncio. Stability: experimental."""
-
-    def __init__(self, jobs: Jobs, pool: RequestPool) -> None:
-        self.list = pool.wrap_iterator(jobs.list)
-        self.describe = pool.wrap(jobs.describe)
-        self.cancel = pool.wrap(jobs.cancel)
-        self.reschedule = pool.wrap(jobs.reschedule)
-        self.run_now = pool.wrap(jobs.run_now)
-        self.redrive = pool.wrap(jobs.redrive)
-        self.redrive_all = pool.wrap(jobs.redrive_all)
-        self.clear_key = pool.wrap(jobs.clear_key)
-        self.backfill = pool.wrap(jobs.backfill)
-
-
-class AsyncWebhooks:
-    """`Webhooks` for asyncio. Stability: experimental."""
-
-    def __init__(self, webhooks: Webhooks, pool: RequestPool) -> None:
-        self.create = pool.wrap(webhooks.create)
-        self.describe = pool.wrap(webhooks.describe)
-        self.list = pool.wrap_iterator(webhooks.list)
-        self.alter = pool.wrap(webhooks.alter)
-        self.delete = pool.wrap(webhooks.delete)
-        self.attempts = pool.wrap_iterator(webhooks.attempts)
-        self.test = pool.wrap(webhooks.test)
-        self.resend = pool.wrap(webhooks.resend)
-        self.resend_range = pool.wrap(webhooks.resend_range)
-
-
-class AsyncIncomingWebhooks:
-    """`IncomingWebhooks` for asyncio. Stability: experimental."""
-
-    def __init__(self, webhooks: IncomingWebhooks, pool: RequestPool) -> None:
-        self.create = pool.wrap(webhooks.create)
-        self.describe = pool.wrap(webhooks.describe)
-        self.list = pool.wrap_iterator(webhooks.list)
-        self.alter = pool.wrap(webhooks.alter)
-        self.delete = pool.wrap(webhooks.delete)
-
-
-class AsyncOttla:
-    """`Ottla` for asyncio. Its methods have the same parameters and errors. Await them, and iterate over lists with `async for`.
-
-    Requests run on threads, and handlers as tasks of the caller's event loop. Leases and sessions are therefore renewed even while that
-    loop is blocked. A cancelled call may still take effect.
-
-    Stability: experimental.
-
-    Args:
-        max_requests: The number of calls that run at the same time; others wait. Workers, consumers, streams and producers do not count.
-    """
-
-    def __init__(
-        self,
-        urls: str,
-        *,
-        token: str | None = None,
-        tls: ssl.SSLContext | None = None,
-        cluster: str | None = None,
-        retry_for: float = 120,
-        trace_context: Tracer | None = None,
-        max_requests: int = 64,
-    ) -> None:
-        client = Ottla(urls, token=token, tls=tls, cluster=cluster, retry_for=retry_for, trace_context=trace_context)
-        pool = RequestPool(max_requests)
-        self._client = client
-        self._pool = pool
-        self.publish = pool.wrap(client.publish)
-        self.transaction = pool.wrap(client.transaction)
-        self.read = pool.wrap(client.read)
-        self.apply = pool.wrap(client.apply)
-        self.request = pool.wrap(client.request)
-        self.topics = AsyncTopics(client.topics, pool)
-        self.queues = AsyncQueues(client.queues, pool)
-        self.jobs = AsyncJobs(client.jobs, pool)
-        self.webhooks = AsyncWebhooks(client.webhooks, pool)
-        self.incoming_webhooks = AsyncIncomingWebhooks(client.incoming_webhooks, pool)
-
-    async def __aenter__(self) -> Self:
-        return self
-
-    async def __aexit__(self, *raised: object) -> None:
-        await self.close()
+    async def transaction(self, events: Iterable[NewEvent], *, id: str | None = None) -> TransactionReceipt:
+        """See `Ottla.transaction`."""
+        return await run_async(prepare_transaction(self._transport, events, id))
 
     def producer(self, topic: str, *, linger: float = 0.005, batch_bytes: int = 256 << 10, buffer_bytes: int = 8 << 20) -> AsyncProducer:
         """See `Ottla.producer`."""
-        return AsyncProducer(self._client.producer(topic, linger=linger, batch_bytes=batch_bytes, buffer_bytes=buffer_bytes))
+        return AsyncProducer(self._transport, topic, Limits(linger, batch_bytes, buffer_bytes))
 
     async def work(
         self,
@@ -211,14 +107,7 @@ class AsyncOttla:
     ) -> None:
         """See `Ottla.work`. After `stop` is set, running handlers may finish. Cancelling this call cancels them, and uses no attempts."""
         require_callable(handle)
-        tasks = HandlerTasks(stop)
-
-        def call_handler(job: Job) -> None:
-            event = {name: getattr(job, name) for name in Event.__dataclass_fields__}
-            async_job = AsyncJob(**event, delivery=job.delivery, _job=job, _pool=self._pool)
-            tasks.call(lambda: handle(async_job), cancel_when=job._lease.loss)
-
-        await tasks.run(lambda: self._client.work(queue, call_handler, concurrency=concurrency, raw=raw, stop=tasks.stop))
+        await work_async(QueueClient(self._transport, queue), handle, concurrency, raw, (stop or asyncio.Event()).is_set)
 
     async def consume(
         self,
@@ -230,12 +119,8 @@ class AsyncOttla:
         **options: Unpack[GroupOptions],
     ) -> None:
         """See `Ottla.consume`. Cancelling this call cancels the running handler, and commits the events before it."""
-        tasks = HandlerTasks(stop)
-
-        def call_handler(event: Event) -> None:
-            tasks.call(lambda: handle(event))
-
-        await tasks.run(lambda: self._client.consume(topic, call_handler, group=group, stop=tasks.stop, **options))
+        consumer = Consumer(self._transport, topic, group, options, (stop or asyncio.Event()).is_set)
+        await _process_pages(consumer, lambda event: await_handler(handle, event), lambda event, _: consumer.mark_handled())
 
     async def transform(
         self,
@@ -247,27 +132,60 @@ class AsyncOttla:
         **options: Unpack[GroupOptions],
     ) -> None:
         """See `Ottla.transform`."""
-        tasks = HandlerTasks(stop)
-
-        def call_handler(event: Event) -> Iterable[NewEvent]:
-            return tasks.call(lambda: convert(event))
-
-        await tasks.run(lambda: self._client.transform(topic, call_handler, group=group, stop=tasks.stop, **options))
+        transformer = Transformer(self._transport, topic, group, options, (stop or asyncio.Event()).is_set)
+        await _process_pages(transformer, lambda event: await_handler(convert, event), transformer.add_results)
 
     async def stream(
         self, topic: str, *, start: str = "earliest", filter: str | None = None, raw: bool = False, cursor: str | None = None
     ) -> AsyncGenerator[Event, None]:
         """See `Ottla.stream`. To stop, leave the loop or cancel its task."""
-        stop = threading.Event()
-        pages = TopicReader(self._client._transport, topic, start, filter, raw).pages(cursor, stop)
-        with closing(DaemonExecutor("ottla-stream")) as executor:
-            try:
-                while page := await asyncio.wrap_future(executor.submit(lambda: next(pages, None))):
-                    for event in page.events:
-                        yield event
-            finally:
-                stop.set()
+        reader = TopicReader(self._transport, topic, start, filter, raw)
+        while True:
+            page = await run_async(reader.poll(cursor))
+            cursor = page.cursor
+            for event in page.events:
+                yield event
+
+    async def read(
+        self,
+        topic: str,
+        *,
+        start: str = "earliest",
+        filter: str | None = None,
+        raw: bool = False,
+        cursor: str | None = None,
+        max_events: int = 500,
+        wait: float = 0,
+    ) -> Page:
+        """See `Ottla.read`."""
+        return await TopicReader(self._transport, topic, start, filter, raw).read(cursor, wait, max_events)
+
+    async def apply(self, yaml: str, *, dry_run: bool = False, force: bool = False) -> ManifestChanges:
+        """See `Ottla.apply`."""
+        return await apply_manifest(self._transport, yaml, dry_run, force)
+
+    async def request(self, method: str, path: str, body: Mapping[str, object] | bytes | None = None) -> Any:
+        """See `Ottla.request`."""
+        return await self._transport.call_once(Request(method, path, is_anything, body))
 
     async def close(self) -> None:
-        """Closes the idle connections. The client stays usable."""
-        self._client.close()
+        """See `Ottla.close`."""
+        await run_async(close_connections())
+
+
+async def _process_pages(reader: GroupReader, handle: Callable[[Event], Awaitable[Any]], on_handled: Callable[[Event, Any], None]) -> None:
+    skipped = object()
+
+    async def handle_if_allowed(event: Event) -> object:
+        # Checked in the handler's task, because other tasks may block the loop before that starts.
+        return await handle(event) if reader.may_handle() else skipped
+
+    try:
+        while page := await run_async(reader.next_page()):
+            for event in page.events:
+                result = await in_own_task(handle_if_allowed(event))
+                if result is skipped:
+                    break
+                on_handled(event, result)
+    finally:
+        await run_async(reader.close())

@@ -4,55 +4,61 @@ import ssl
 import threading
 from collections.abc import Callable, Generator, Iterable, Mapping
 from datetime import datetime
-from typing import Any, Self, Unpack, cast
+from typing import Any, Self, Unpack
 
-from ._consumer import Consumer, GroupOptions
+from ._blocking import IncomingWebhooks, Jobs, Queues, Topics, Webhooks
+from ._buffer import Limits
+from ._consumer import Consumer, GroupReader, Transformer
 from ._events import Event, Headers, NewEvent, Receipt
+from ._handler import run_handler
+from ._http import close_connections
 from ._job import Job
-from ._jobs import Jobs
 from ._lease import QueueClient
-from ._producer import PendingEvent, Producer, Sender
+from ._loop import run_blocking, until_stopped
+from ._member import GroupOptions
+from ._producer import Producer
 from ._reader import Page, TopicReader
-from ._resources import IncomingWebhooks, Queues, Topics, Webhooks
-from ._sequence import TRANSACTIONS, open_sequence
-from ._trace import Tracer
-from ._transaction import TransactionReceipt, commit_transaction, transaction_events
-from ._transport import Transport
-from ._worker import Worker
+from ._resources import apply_manifest
+from ._runners import work_blocking
+from ._sender import PendingEvent, publish
+from ._trace import Tracer, use_trace_context
+from ._transaction import TransactionReceipt, prepare_transaction
+from ._transport import Request, Transport, is_anything
 from .models import ManifestChanges
-
-_MAX_WAIT_SECONDS = 20
 
 
 class Ottla:
-    """A client for one deployment. Thread-safe. Retried requests, failed jobs and lost leases are logged to the logger `ottla`.
+    """A client for one deployment. Thread-safe, and usable in a forked child. `KeyboardInterrupt` cancels a call.
+
+    Retried requests, failed sends, failed jobs and lost leases are logged to the logger `ottla`.
 
     Stability: stable.
 
     Args:
         urls: The server URL, or comma-separated node URLs. After a retriable error, the client switches to the next one.
-        token: The access token, if the server requires one.
+        token: The access token, if the server requires one, or a function that returns it. The function is called on another thread,
+            before the first request and whenever the server has rejected its last result.
         tls: The TLS context. By default, the system's CA certificates are trusted.
         cluster: Default: the cluster that had the topic first, or else the default cluster.
-        retry_for: How long a call is retried, in seconds. Streams, consumers and workers retry indefinitely.
+        timeout: The seconds after which a call fails, including its retries. Streams, consumers and workers retry indefinitely.
         trace_context: Returns the W3C headers of the application's active span, for published events. By default, they get the context
             of the event being handled.
 
     Raises:
-        ValueError: If a URL or the token is malformed.
+        ValueError: If a URL, the token, the timeout or the proxy in the environment is malformed.
     """
 
     def __init__(
         self,
         urls: str,
         *,
-        token: str | None = None,
+        token: str | Callable[[], str] | None = None,
         tls: ssl.SSLContext | None = None,
         cluster: str | None = None,
-        retry_for: float = 120,
+        timeout: float = 120,
         trace_context: Tracer | None = None,
     ) -> None:
-        self._transport = Transport(urls, token, tls, cluster, retry_for, trace_context)
+        self._transport = Transport(urls, token, tls, cluster, timeout, trace_context)
         #: Stability: experimental.
         self.topics = Topics(self._transport)
         #: Stability: experimental.
@@ -87,7 +93,8 @@ class Ottla:
         """Publishes one event, and blocks until it is committed.
 
         Args:
-            value: Bytes, None for a tombstone, or any value that `json.dumps` accepts.
+            value: Bytes, None for a tombstone, or any value that `json.dumps` accepts. A `datetime`, `date`, `time`, `UUID` or
+                `Decimal` in it becomes a string.
             id: 1 to 256 bytes. Prevents duplicates across calls, within the deduplication window. The client's own retries need no id.
             key: Events with the same key go to the same partition, unless `partition` is set. Text, bytes, or JSON if it has a schema.
             delay: Seconds before queues deliver the event, up to 30 days. Consumers and streams receive it immediately.
@@ -96,7 +103,8 @@ class Ottla:
             key_schema_id: Likewise for the key.
 
         Raises:
-            OttlaError: On a non-retriable error, or when `retry_for` has elapsed.
+            OttlaError: On a non-retriable error, or at the client's timeout.
+            ValueError: If an argument contains NaN or an infinity.
         """
         content = NewEvent(
             topic,
@@ -110,8 +118,7 @@ class Ottla:
             key_schema_id=key_schema_id,
         )
         event = PendingEvent(content, id, self._transport.trace_context())
-        Sender(self._transport, topic).deliver([event])
-        return event.future.result()
+        return run_blocking(publish(self._transport, topic, event))
 
     def transaction(self, events: Iterable[NewEvent], *, id: str | None = None) -> TransactionReceipt:
         """Publishes up to 4 MiB of events to topics of one cluster atomically.
@@ -120,13 +127,9 @@ class Ottla:
             id: An idempotency key of 1 to 256 printable ASCII characters, which also prevents duplicates across calls.
 
         Raises:
-            OttlaError: On a non-retriable error, or when `retry_for` has elapsed.
+            OttlaError: On a non-retriable error, or at the client's timeout.
         """
-        fields = {"events": transaction_events(events)}
-        if id is not None:
-            return commit_transaction(self._transport, fields, id)
-        with open_sequence(TRANSACTIONS) as sequence:
-            return commit_transaction(self._transport, {**sequence, **fields})
+        return run_blocking(prepare_transaction(self._transport, events, id))
 
     def producer(self, topic: str, *, linger: float = 0.005, batch_bytes: int = 256 << 10, buffer_bytes: int = 8 << 20) -> Producer:
         """Creates a batching producer for a topic.
@@ -136,7 +139,7 @@ class Ottla:
             batch_bytes: The size at which a batch is sent immediately. A larger event forms its own batch.
             buffer_bytes: The maximum total JSON size of unacknowledged events.
         """
-        return Producer(self._transport, topic, linger, batch_bytes, buffer_bytes)
+        return Producer(self._transport, topic, Limits(linger, batch_bytes, buffer_bytes))
 
     def consume(
         self,
@@ -149,8 +152,9 @@ class Ottla:
     ) -> None:
         """Consumes a topic as a member of a group, until `stop` is set.
 
-        Events are handled one at a time, at least once: an offset is committed only after its handler has returned. If the handler raises,
-        the member leaves the group and the exception propagates.
+        Events are handled one at a time, at least once: an offset is committed only after its handler has returned, within five seconds.
+        No handler starts for a partition that the member has lost. If the handler raises, the member leaves the group and the exception
+        propagates.
 
         Args:
             start: The start position if there is no committed offset: `earliest`, `latest`, or an ISO 8601 time. Default: `earliest`.
@@ -164,7 +168,13 @@ class Ottla:
             OttlaError: On a non-retriable error.
             TypeError: If the handler is a coroutine or generator function.
         """
-        Consumer(self._transport, topic, group, options, stop or threading.Event()).consume(handle)
+        consumer = Consumer(self._transport, topic, group, options, (stop or threading.Event()).is_set)
+
+        def process(event: Event) -> None:
+            run_handler(handle, event)
+            consumer.mark_handled()
+
+        _process_pages(consumer, process)
 
     def transform(
         self,
@@ -184,7 +194,13 @@ class Ottla:
         Raises:
             OttlaError: On a non-retriable error.
         """
-        Consumer(self._transport, topic, group, options, stop or threading.Event()).transform(convert)
+        transformer = Transformer(self._transport, topic, group, options, (stop or threading.Event()).is_set)
+
+        def process(event: Event) -> None:
+            with use_trace_context(event.headers):
+                transformer.add_results(event, convert(event))
+
+        _process_pages(transformer, process)
 
     def work(
         self, queue: str, handle: Callable[[Job], object], *, concurrency: int = 1, raw: bool = False, stop: threading.Event | None = None
@@ -193,10 +209,11 @@ class Ottla:
 
         The event is accepted if the handler returns, dead-lettered if it raises `Rejected`, and delayed if it raises `Postpone`. After any
         other exception it is retried, by the queue's retry policy or after the delay of a `RetryLater`. Exceptions are logged. At the
-        queue's time limit, the attempt fails, `job.lease_lost` is set, and the worker continues without waiting for the handler.
+        queue's time limit, the attempt fails, and `job.lease_lost` is set.
 
         Args:
-            handle: Runs on the calling thread only if the concurrency is 1 and the queue has no time limit.
+            handle: With a concurrency of 1, it always runs on the calling thread, so the worker waits for it even after a time limit.
+                Otherwise it runs on other threads, and the worker replaces a thread at the time limit.
             concurrency: The number of events processed at the same time, 1 to 1000.
             raw: Whether values with a schema id are delivered as the stored bytes, instead of as JSON.
             stop: After it is set, no handler starts, and a failure of a running one uses no attempt.
@@ -205,7 +222,7 @@ class Ottla:
             OttlaError: On a non-retriable error, such as `queue_not_found`.
             TypeError: If the handler is a coroutine or generator function.
         """
-        Worker(QueueClient(self._transport, queue), handle, concurrency, raw, stop or threading.Event()).run()
+        work_blocking(QueueClient(self._transport, queue), handle, concurrency, raw, (stop or threading.Event()).is_set)
 
     def stream(
         self,
@@ -219,13 +236,15 @@ class Ottla:
     ) -> Generator[Event, None, None]:
         """Yields the events of all partitions as they arrive, until `stop` is set. See `read` for the other arguments.
 
-        Stores nothing on the server, and resumes at its position after any outage.
+        Stores nothing on the server, and resumes at its position after any outage. Each event has the `cursor` after it.
 
         Raises:
             OttlaError: On a non-retriable error.
         """
         stop = stop or threading.Event()
-        for page in TopicReader(self._transport, topic, start, filter, raw).pages(cursor, stop):
+        reader = TopicReader(self._transport, topic, start, filter, raw)
+        while not stop.is_set() and (page := run_blocking(until_stopped(reader.poll(cursor), stop.is_set))):
+            cursor = page.cursor
             for event in page.events:
                 if stop.is_set():
                     return
@@ -248,16 +267,13 @@ class Ottla:
             start: The start position if there is no cursor: `earliest`, `latest`, or an ISO 8601 time.
             filter: A CEL expression that selects events, such as `key == "ada"`. See docs/filters.md.
             raw: Whether values with a schema id are returned as the stored bytes, instead of as JSON.
-            cursor: The `cursor` of an earlier page, after which to continue.
+            cursor: The `cursor` of an earlier page or event, after which to continue.
             wait: Seconds to wait if no event is available, 0 to 20.
 
         Raises:
-            OttlaError: On a non-retriable error, or when `retry_for` has elapsed.
+            OttlaError: On a non-retriable error, or at the client's timeout.
         """
-        if wait > _MAX_WAIT_SECONDS:
-            raise ValueError(f"wait must be at most {_MAX_WAIT_SECONDS} seconds.")
-        reader = TopicReader(self._transport, topic, start, filter, raw)
-        return self._transport.retry(lambda: reader.read(cursor, round(wait * 1000), max_events))
+        return run_blocking(TopicReader(self._transport, topic, start, filter, raw).read(cursor, wait, max_events))
 
     def apply(self, yaml: str, *, dry_run: bool = False, force: bool = False) -> ManifestChanges:
         """Creates or updates the resources in the text of a manifest, like `ottla apply`. Requires the operator role.
@@ -267,17 +283,27 @@ class Ottla:
         Raises:
             OttlaError: If the manifest is invalid, or could delete data and `force` is not set.
         """
-        fields = {"yaml": yaml, "dry_run": dry_run, "force": force}
-        return cast(ManifestChanges, self._transport.send_idempotent("POST", self._transport.path("manifest"), fields))
+        return run_blocking(apply_manifest(self._transport, yaml, dry_run, force))
 
     def request(self, method: str, path: str, body: Mapping[str, object] | bytes | None = None) -> Any:
         """Sends an API request without retries, and returns the parsed response.
 
         Raises:
-            OttlaError: On an error response, a network failure, or a socket timeout after 30 s.
+            OttlaError: On an error response, a network failure, or after 30 s without a response.
         """
-        return self._transport.request(method, path, body)
+        return run_blocking(self._transport.call_once(Request(method, path, is_anything, body)))
 
     def close(self) -> None:
-        """Closes the idle connections. The client stays usable."""
-        self._transport.close()
+        """Closes the connections, which all clients share, unless a request is in flight. The client stays usable."""
+        run_blocking(close_connections())
+
+
+def _process_pages(reader: GroupReader, process: Callable[[Event], None]) -> None:
+    try:
+        while page := run_blocking(reader.next_page()):
+            for event in page.events:
+                if not reader.may_handle():
+                    break
+                process(event)
+    finally:
+        run_blocking(reader.close())

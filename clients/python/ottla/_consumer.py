@@ -1,160 +1,199 @@
-"""Reading a topic as a member of a consumer group."""
+"""Consuming and transforming a topic as a member of a group.
 
-import threading
-from collections.abc import Callable, Generator, Iterable
-from contextlib import closing
-from itertools import count
-from typing import TypedDict
+The caller's thread or task asks for a page, and handles its events while `may_handle` allows. The I/O loop does everything else.
+"""
 
-from ._events import Event, NewEvent, encode
-from ._handler import run_handler
-from ._reader import POLL_WAIT_MS, Page, SkipLog, fetch_page
-from ._trace import use_trace_context
-from ._transaction import commit_transaction, transaction_events
-from ._transport import OttlaError, Transport, retry_delay
+import asyncio
+import time
+from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Callable, Iterable
 
-# The errors of a transaction after which a new member can continue at the committed offsets.
+from ._errors import OttlaError
+from ._events import Event, NewEvent
+from ._log import warn
+from ._loop import STOP_SECONDS, until_stopped
+from ._member import GroupOptions, Member
+from ._reader import Page
+from ._transaction import commit_transaction, serialize_events
+from ._transport import Call, Request, Transport, has
+
+_COMMIT_INTERVAL_SECONDS = 5
+_COMMIT_TIMEOUT = 30
+# The errors after which a new member can continue a transformation at the committed offsets.
 _REJOIN_CODES = "stale_cursor", "not_assigned", "consumer_not_found"
 
 
-class GroupOptions(TypedDict, total=False):
-    """See `Ottla.consume`. Stability: stable."""
+class GroupReader(ABC):
+    """Delivers pages, and commits them. It runs once. The coroutines run on the I/O loop, and the other methods on the caller's thread.
 
-    start: str
-    filter: str | None
-    raw: bool
-    max_events: int
-    client_id: str | None
-    session_timeout: float
+    Invariant: a poll continues at a page's cursor only if all its events were handled. Otherwise it repeats the previous
+    cursor, or has none and so starts at the committed offsets. No event is skipped.
+    """
 
-
-class Consumer:
-    """One member of a group. It runs once, on one thread, and sends heartbeats from another."""
-
-    def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions, stop: threading.Event) -> None:
-        if unknown := options.keys() - GroupOptions.__annotations__.keys():
-            raise TypeError(f"Unexpected keyword arguments: {sorted(unknown)}")
-        session_timeout = options.get("session_timeout", 45)
+    def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions, is_stopped: Callable[[], bool]) -> None:
         self._transport = transport
-        self._subscription: dict[str, object] = {
-            "topics": [topic],
-            "group": group,
-            "from": options.get("start", "earliest"),
-            "auto_commit": False,
-            "session_timeout_ms": round(session_timeout * 1000),
-            **encode("filter", options.get("filter")),
-            **encode("client_id", options.get("client_id")),
-        }
-        self._max_events = options.get("max_events")
-        self._raw = "true" if options.get("raw") else None
-        self._heartbeat_interval = session_timeout / 3
-        self._skips = SkipLog()
-        self._stop = stop
-        self._id: int | None = None
-        self._committed_cursor: str | None = None
+        self._topic = topic
+        self._member = Member(transport, topic, group, options)
+        self._is_stopped = is_stopped
+        # The page that is not committed yet, and how many of its events have been handled.
+        self._page: Page | None = None
+        self._handled_count = 0
+        self._cursor: str | None = None
 
-    def consume(self, handle: Callable[[Event], object]) -> None:
-        """See `Ottla.consume`."""
-        with closing(self._pages()) as pages:
-            for page in pages:
-                self._process(page, handle)
+    async def next_page(self) -> Page | None:
+        """Commits what was handled, and polls. Returns None after a stop."""
+        return None if self._is_stopped() else await until_stopped(self._advance(), self._is_stopped)
 
-    def transform(self, convert: Callable[[Event], Iterable[NewEvent]]) -> None:
-        """See `Ottla.transform`."""
-        for failures in count(1):
-            with closing(self._pages()) as pages:
-                error = self._transform_as_one_member(pages, convert)
-            if error is None:
-                return
-            self._stop.wait(retry_delay(error, failures))
+    def may_handle(self) -> bool:
+        """Returns whether the handler may start for the next event of the page. Otherwise, the caller asks for another page."""
+        return not self._is_stopped() and self._member.may_handle()
 
-    def _transform_as_one_member(self, pages: Iterable[Page], convert: Callable[[Event], Iterable[NewEvent]]) -> OttlaError | None:
-        """Transforms until it is stopped, or returns the error that requires a new member. No page is committed after a failed one."""
-        previous_cursor = None
-        for page in pages:
-            if page.cursor == previous_cursor:
-                continue
-            previous_cursor = page.cursor
-            results = []
-            for event in page.events:
-                if self._stop.is_set():
-                    return None
-                with use_trace_context(event.headers):
-                    results += transaction_events(convert(event), event.trace_context)
-            try:
-                commit_transaction(self._transport, {"consumer_id": self._id, "cursor": page.cursor, "events": results})
-            except OttlaError as error:
-                if not error.retriable and error.code not in _REJOIN_CODES:
-                    raise
-                # An empty page is committed only to move past skipped events, and the server rejects it if there were none.
-                if page.events:
-                    return error
-        return None
-
-    def _process(self, page: Page, handle: Callable[[Event], object]) -> None:
-        """Handles a page and commits it. After a stop or a failure, commits only the events whose handler has finished."""
-        handled = {}
+    async def close(self) -> None:
+        """Commits what was handled, and leaves the group."""
+        deadline = time.monotonic() + STOP_SECONDS
         try:
-            for event in page.events:
-                if self._stop.is_set():
-                    return
-                run_handler(handle, event)
-                handled[event.partition] = {"topic": event.topic, "partition": event.partition, "offset": event.offset + 1}
-            handled.clear()
-            # The cursor of an empty page matters too: it moves the group past aborted records.
-            self._commit(page.cursor)
+            await self._run_until(deadline, self._finish_page())
         finally:
-            if handled:
-                self._transport.try_request("POST", "/offset", {"consumer_id": self._id, "offsets": list(handled.values())})
+            await self._run_until(deadline, self._member.leave())
 
-    def _commit(self, cursor: str) -> None:
-        """Commits without retries. Cursors are cumulative, so the next commit also covers a failed one."""
-        if cursor == self._committed_cursor:
-            return
-        error = self._transport.try_request("POST", "/offset", {"consumer_id": self._id, "cursor": cursor})
-        if error is None:
-            self._committed_cursor = cursor
-        elif not error.retriable and error.code != "not_assigned":
-            raise error
-
-    def _pages(self) -> Generator[Page, None, None]:
-        """Joins the group, polls, and leaves on exit."""
-        cursor = None
-        failures = 0
-        done = threading.Event()
-        threading.Thread(target=self._send_heartbeats, args=[done], name="ottla-heartbeat", daemon=True).start()
+    async def _run_until(self, deadline: float, step: Awaitable[None]) -> None:
         try:
-            while not self._stop.is_set():
-                try:
-                    page = self._poll(cursor)
-                except OttlaError as error:
-                    if not error.retriable:
-                        raise
-                    failures += 1
-                    self._stop.wait(retry_delay(error, failures))
-                else:
-                    cursor = page.cursor
-                    failures = 0
-                    yield page
-        finally:
-            done.set()
-            self._leave()
+            async with asyncio.timeout_at(deadline):
+                await step
+        except TimeoutError:
+            warn("Stopped without a response from the server, events may be redelivered: topic=%s", self._topic)
 
-    def _poll(self, cursor: str | None) -> Page:
-        if self._id is None:
-            self._id = self._transport.request("POST", self._transport.path("consumer"), self._subscription)["consumer_id"]
-        page = fetch_page(
-            self._transport, consumer_id=self._id, cursor=cursor, wait_ms=POLL_WAIT_MS, max_events=self._max_events, raw=self._raw
-        )
-        self._skips.report(page)
+    async def _advance(self) -> Page:
+        await self._finish_page()
+        page = await self._member.poll(self._cursor)
+        self._page, self._handled_count = page, 0
         return page
 
-    def _send_heartbeats(self, done: threading.Event) -> None:
-        while not done.wait(self._heartbeat_interval):
-            if consumer_id := self._id:
-                self._transport.try_request("POST", f"/consumer/{consumer_id}/heartbeat")
+    async def _finish_page(self) -> None:
+        if page := self._page:
+            try:
+                self._cursor = await self._commit(page, self._handled_count == len(page.events))
+            except OttlaError:
+                self._page = None
+                raise
+            self._page = None
 
-    def _leave(self) -> None:
-        if consumer_id := self._id:
-            self._id = None
-            self._transport.try_request("DELETE", f"/consumer/{consumer_id}")
+    @abstractmethod
+    async def _commit(self, page: Page, is_complete: bool) -> str | None:
+        """Commits the handled events of a page, and returns the cursor for the next poll. A stop can abort and repeat the call."""
+
+
+class Consumer(GroupReader):
+    """See `Ottla.consume`."""
+
+    def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions, is_stopped: Callable[[], bool]) -> None:
+        super().__init__(transport, topic, group, options, is_stopped)
+        self._committed_cursor: str | None = None
+        self._periodic_commits: asyncio.Task[None] | None = None
+        self._periodic_commit_lock = asyncio.Lock()
+
+    def mark_handled(self) -> None:
+        self._handled_count += 1
+
+    async def _advance(self) -> Page:
+        page = await super()._advance()
+        self._periodic_commits = asyncio.create_task(self._commit_periodically(page))
+        return page
+
+    async def _commit(self, page: Page, is_complete: bool) -> str | None:
+        assert self._periodic_commits
+        try:
+            # An aborted commit could still arrive after the next one, and lower the offsets.
+            async with self._periodic_commit_lock:
+                pass
+        finally:
+            self._periodic_commits.cancel()
+        # The cursor of an empty page matters too: it moves the group past aborted records.
+        if not is_complete or not await self._commit_cursor(page.cursor):
+            await self._commit_offsets(page.events[: self._handled_count])
+        if is_complete:
+            return page.cursor
+        return None if self._handled_count else self._cursor
+
+    async def _commit_periodically(self, page: Page) -> None:
+        committed_count = 0
+        while True:
+            await asyncio.sleep(_COMMIT_INTERVAL_SECONDS)
+            count = self._handled_count
+            async with self._periodic_commit_lock:
+                if count > committed_count and await self._commit_offsets(page.events[:count]):
+                    committed_count = count
+
+    async def _commit_cursor(self, cursor: str) -> bool:
+        """Returns False if the member has lost one of the cursor's partitions. After an outage, the next commit also covers this one."""
+        if cursor != self._committed_cursor:
+            try:
+                await self._post({"cursor": cursor}, lambda: False)
+                self._committed_cursor = cursor
+            except OttlaError as error:
+                if not error.retriable and error.code != "not_assigned":
+                    raise
+                warn("Commit failed, events may be redelivered: topic=%s: %s", self._topic, error)
+                return error.retriable
+        return True
+
+    async def _commit_offsets(self, events: list[Event]) -> bool:
+        """Returns whether it has succeeded. It omits lost partitions, in which it could undo the commits of another member."""
+        offsets = {event.partition: event.offset + 1 for event in events if self._member.owns(event.partition)}
+        positions = [{"topic": self._topic, "partition": partition, "offset": offset} for partition, offset in offsets.items()]
+        try:
+            if positions:
+                await self._post({"offsets": positions}, lambda: not all(map(self._member.owns, offsets)))
+            return True
+        except OttlaError as error:
+            warn("Commit failed, events may be redelivered: topic=%s: %s", self._topic, error)
+            return False
+
+    async def _post(self, fields: dict[str, object], give_up: Callable[[], bool]) -> None:
+        request = Request("POST", "/offset", has("committed"), {"consumer_id": self._member.id, **fields})
+        await Call(self._transport, STOP_SECONDS if self._is_stopped() else _COMMIT_TIMEOUT).send_with_retries(request, give_up)
+
+
+class Transformer(GroupReader):
+    """See `Ottla.transform`. Only a whole page has a cursor, so the results of an incomplete one are discarded."""
+
+    def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions, is_stopped: Callable[[], bool]) -> None:
+        super().__init__(transport, topic, group, options, is_stopped)
+        self._results: list[bytes] = []
+        self._rejoins = Call(transport)
+
+    def add_results(self, event: Event, results: Iterable[NewEvent]) -> None:
+        self._results += serialize_events(results, event.trace_context or self._transport.trace_context())
+        self._handled_count += 1
+
+    async def _advance(self) -> Page:
+        while True:
+            try:
+                page = await super()._advance()
+            except OttlaError as error:
+                if self._member.id is None or error.code not in _REJOIN_CODES:
+                    raise
+                await self._rejoin(error)
+            else:
+                self._results = []
+                return page
+
+    async def _commit(self, page: Page, is_complete: bool) -> str | None:
+        if not is_complete or page.cursor == self._cursor:
+            return self._cursor
+        try:
+            await commit_transaction(self._transport, self._results, {"consumer_id": self._member.id, "cursor": page.cursor}, {})
+        except OttlaError as error:
+            if not error.retriable and error.code not in _REJOIN_CODES:
+                raise
+            # An empty page is committed only to move past skipped events, and the server rejects it if there were none.
+            if page.events:
+                await self._rejoin(error)
+                return None
+        return page.cursor
+
+    async def _rejoin(self, error: OttlaError) -> None:
+        """Makes the next poll join as a new member, so that no page is committed after a failed one."""
+        self._page = self._cursor = None
+        await self._member.leave()
+        await self._rejoins.back_off(error)

@@ -1,6 +1,6 @@
 """Events, and their representation in the HTTP API."""
 
-import json
+import math
 from base64 import b64decode, b64encode
 from collections.abc import Mapping
 from dataclasses import KW_ONLY, dataclass, field
@@ -39,6 +39,8 @@ class Event:
     key_schema_id: int | None = field(default=None, kw_only=True, repr=False)
     #: Why a key or value that starts with a schema id was not decoded.
     decode_error: str | None = field(default=None, kw_only=True, repr=False)
+    #: The position after this event, at which `read` or `stream` can continue. None for an event of a consumer or a queue.
+    cursor: str | None = field(default=None, kw_only=True, repr=False, compare=False)
 
     @property
     def trace_context(self) -> dict[str, str]:
@@ -85,14 +87,16 @@ def iso_time(time: datetime | None) -> str | None:
     return None if time is None else time.astimezone(UTC).isoformat(timespec="milliseconds")
 
 
-def to_json(fields: Mapping[str, object]) -> bytes:
-    return json.dumps(fields, separators=(",", ":"), ensure_ascii=False, allow_nan=False).encode()
+def milliseconds(name: str, seconds: float) -> int:
+    if not math.isfinite(seconds):
+        raise ValueError(f"{name} must be a finite number of seconds, not {seconds}.")
+    return round(seconds * 1000)
 
 
 def event_fields(event: NewEvent, trace: Mapping[str, str]) -> dict[str, object]:
     """Returns the fields of an event, except its topic. It gets the trace context, unless it has its own."""
     fields = encode("key", event.key) | (encode("value", event.value) or {"value": None}) | encode("partition", event.partition)
-    fields |= encode("delay_ms", round(event.delay * 1000) or None) | encode("due_at", iso_time(event.due_at))
+    fields |= encode("delay_ms", milliseconds("delay", event.delay) or None) | encode("due_at", iso_time(event.due_at))
     fields |= encode("schema_id", event.schema_id) | encode("key_schema_id", event.key_schema_id)
     headers = dict(event.headers or {})
     if "traceparent" not in headers:
@@ -133,4 +137,5 @@ def parse_event(fields: Any) -> Event:
         schema_id=fields.get("schema_id"),
         key_schema_id=fields.get("key_schema_id"),
         decode_error=fields.get("decode_error"),
+        cursor=fields.get("cursor"),
     )

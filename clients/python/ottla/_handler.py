@@ -1,14 +1,16 @@
 """Calls to the application's event handlers."""
 
+import asyncio
 import inspect
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable, Coroutine
 from concurrent.futures import Future, wait
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from ._events import Event
 from ._trace import use_trace_context
 
 _E = TypeVar("_E", bound=Event)
+_R = TypeVar("_R")
 
 
 class UnusableHandler(TypeError):
@@ -34,3 +36,34 @@ def run_handler(handle: Callable[[_E], object], event: _E) -> None:
         wait([future for future in futures if not future.done()])
         for future in futures:
             future.result()
+
+
+async def await_handler(handle: Callable[[_E], Awaitable[_R]], event: _E) -> _R:
+    """Like `run_handler`, for an async function. Also waits for the awaitables that it returns, alone or in a list or tuple."""
+    require_callable(handle)
+    with use_trace_context(event.headers):
+        awaitable = handle(event)
+        if not inspect.isawaitable(awaitable):
+            raise UnusableHandler(f"The handler returned {awaitable!r}, which cannot be awaited. Use an async function without yield.")
+        returned: _R = await awaitable
+        results = returned if isinstance(returned, (list, tuple)) else [returned]
+        results = [asyncio.wrap_future(result) if isinstance(result, Future) else result for result in results]
+        if pending := [result for result in results if inspect.isawaitable(result)]:
+            # Wait for all of them first, so that a retry does not overlap with this attempt.
+            for outcome in await asyncio.gather(*pending, return_exceptions=True):
+                if isinstance(outcome, BaseException):
+                    raise outcome
+    return returned
+
+
+async def in_own_task(coroutine: Coroutine[Any, Any, _R]) -> _R:
+    """Awaits a coroutine that calls a handler. A cancellation reaches the handler, and propagates even if the handler catches it."""
+    task = asyncio.create_task(coroutine)
+    try:
+        await asyncio.wait([task])
+    except asyncio.CancelledError:
+        if not task.cancelling():
+            task.cancel()
+        await asyncio.wait([task])
+        raise
+    return task.result()

@@ -2,11 +2,21 @@
 
 import math
 import threading
-from collections.abc import Iterable
+from collections.abc import Coroutine, Iterable
 from dataclasses import dataclass, field
+from typing import Any, Protocol
 
 from ._events import Event, NewEvent
-from ._lease import Lease
+from ._loop import run_async, run_blocking
+
+
+class JobLease(Protocol):
+    """What a job needs of its lease. `ottla.testing` has an implementation without a server."""
+
+    lost: threading.Event
+
+    def accept_with(self, events: Iterable[NewEvent]) -> Coroutine[Any, Any, None]:
+        """Serializes the events. Returns the coroutine that commits them on the I/O loop."""
 
 
 @dataclass(frozen=True)
@@ -15,7 +25,7 @@ class Job(Event):
 
     #: The attempt number, starting at 1.
     delivery: int
-    _lease: Lease = field(compare=False, repr=False)
+    _lease: JobLease = field(compare=False, repr=False)
 
     @property
     def lease_lost(self) -> threading.Event:
@@ -31,7 +41,23 @@ class Job(Event):
         Raises:
             OttlaError: For example with the code `lease_lost`.
         """
-        self._lease.accept_with(events)
+        run_blocking(self._lease.accept_with(events))
+
+
+@dataclass(frozen=True)
+class AsyncJob(Event):
+    """An event that a queue has leased to this worker. Its handler is cancelled if the lease is lost, and at the queue's time limit.
+
+    Stability: experimental.
+    """
+
+    #: The attempt number, starting at 1.
+    delivery: int
+    _lease: JobLease = field(compare=False, repr=False)
+
+    async def accept_with(self, events: Iterable[NewEvent]) -> None:
+        """See `Job.accept_with`."""
+        await run_async(self._lease.accept_with(events))
 
 
 class Rejected(Exception):

@@ -1,10 +1,12 @@
-"""Parsing of responses, which also keeps the source text of event values."""
+"""Serialization of requests, and parsing of responses, which also keeps the source text of event values."""
 
 import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
+from datetime import date, time
 from decimal import Decimal
 from typing import Any
+from uuid import UUID
 
 # Parses the member with a name at a position of the text into a dictionary, and returns the position after it.
 _MemberParser = Callable[[dict[str, Any], str, str, int], int]
@@ -23,6 +25,34 @@ _DECODER = json.JSONDecoder(parse_int=_parse_integer)
 _MEMBER_NAME = re.compile(r'\s*[{,]\s*"(\w+)"\s*:\s*')
 _NEXT_OBJECT = re.compile(r"\s*[\[,]\s*(?=\{)")
 _END = re.compile(r"\[?\s*[\]}]")
+
+
+def to_text(value: object) -> str:
+    """Returns the text of a value. That of a date or time is ISO 8601."""
+    return value.isoformat() if isinstance(value, (date, time)) else str(value)
+
+
+def _to_json_string(value: object) -> str:
+    """Converts the values for which JSON has no type. A `Decimal` is among them, because most parsers would round it as a number."""
+    if not isinstance(value, (date, time, UUID, Decimal)):
+        raise TypeError(f"A value of the type {type(value).__name__} cannot be converted to JSON.")
+    # The missing time of pandas is a datetime that differs from itself.
+    if (isinstance(value, Decimal) and not value.is_finite()) or value != value:
+        raise ValueError(f"{value!r} cannot be converted to JSON.")
+    return to_text(value)
+
+
+_ENCODER = json.JSONEncoder(separators=(",", ":"), ensure_ascii=False, allow_nan=False, default=_to_json_string)
+
+
+def to_json(value: object) -> bytes:
+    """Raises `ValueError` for NaN and infinities, and `TypeError` for an unknown type."""
+    return _ENCODER.encode(value).encode()
+
+
+def with_fields(text: bytes, fields: Mapping[str, object]) -> bytes:
+    """Adds fields to the text of a JSON object that is not empty."""
+    return b"%b,%b" % (to_json(fields)[:-1], text[1:]) if fields else text
 
 
 def parse_json(text: str) -> Any:

@@ -61,13 +61,10 @@ class Lanes(Generic[_E]):
         """Returns the number of the oldest incomplete event, or infinity."""
         return min((lane.in_flight[0].number if lane.in_flight else lane.waiting[0].number for lane in self.active()), default=math.inf)
 
-    def add(self, event: _E) -> bool:
-        """Adds an event, and returns whether it is the only one that waits in its lane."""
+    def add(self, event: _E) -> None:
         self.waiting_bytes += event.size_bytes
         self._has_had_unknown_route |= event.route is None
-        waiting = self._assign_lane(event).waiting
-        waiting.append(event)
-        return len(waiting) == 1
+        self._assign_lane(event).waiting.append(event)
 
     def _assign_lane(self, event: _E) -> Lane[_E]:
         if isinstance(event.route, str) and self._split_count > 1 and event.chosen_partition is None:
@@ -101,7 +98,7 @@ class Lanes(Generic[_E]):
             for event in events:
                 self._assign_lane(event).waiting.append(event)
 
-    def begin_batch(self, lane: Lane[_E], max_bytes: int) -> None:
+    def begin_batch(self, lane: Lane[_E], max_bytes: float) -> None:
         """Puts a lane's next batch in flight. It has at least one event."""
         size_bytes = 0
         while lane.waiting:

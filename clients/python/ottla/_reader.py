@@ -1,15 +1,15 @@
 """Reading a topic without a consumer group."""
 
-import threading
-from collections.abc import Generator
 from dataclasses import dataclass
 from typing import Any
 
-from ._events import Event, parse_event
+from ._events import Event, milliseconds, parse_event
 from ._json import parse_events
-from ._transport import LOG, OttlaError, Transport, retry_delay
+from ._log import warn
+from ._transport import Call, Request, Transport, has
 
-POLL_WAIT_MS = 1000  # Kept short because `stop` is only checked between polls.
+_STREAM_WAIT_SECONDS = 5
+_MAX_WAIT_SECONDS = 20
 _MAX_QUERY_CURSOR_CHARS = 2000
 
 
@@ -30,11 +30,15 @@ class Page:
     skipped: list[dict[str, Any]]
 
 
-def fetch_page(transport: Transport, **query: object) -> Page:
-    """Sends one `GET /events`."""
+def page_request(transport: Transport, wait: float, **query: object) -> Request:
+    """Returns a `GET /events` that waits for up to `wait` seconds."""
     # Some proxies reject a GET with a body, so it is used only for a cursor that may exceed the length limit of a URL.
     body = {"cursor": query.pop("cursor")} if len(str(query["cursor"])) > _MAX_QUERY_CURSOR_CHARS else None
-    page = transport.request("GET", transport.path("events", **query), body, parse=parse_events)
+    path = transport.path("events", **query, wait_ms=milliseconds("wait", wait))
+    return Request("GET", path, has("events"), body, parse=parse_events, wait=max(wait, 0))
+
+
+def parse_page(page: Any) -> Page:
     return Page(
         cluster=page["cluster"],
         events=[parse_event(event) for event in page["events"]],
@@ -53,36 +57,37 @@ class SkipLog:
 
     def report(self, page: Page) -> None:
         if page.skipped:
-            LOG.warning("Events were deleted before they were read: %s", page.skipped)
+            warn("Events were deleted before they were read: %s", page.skipped)
         if page.filter_errors and not self._has_reported_filter:
             self._has_reported_filter = True
-            LOG.warning("Skipping events that the filter cannot evaluate. Test for optional fields with has().")
+            warn("Skipping events that the filter cannot evaluate. Test for optional fields with has().")
 
 
 class TopicReader:
-    """Reads all partitions of a topic. Thread-safe."""
+    """Reads all partitions of a topic. Owned by one call."""
 
     def __init__(self, transport: Transport, topic: str, start: str, filter: str | None, raw: bool) -> None:
         self._transport = transport
-        self._query = {"topic": topic, "partition": "all", "from": start, "filter": filter, "raw": "true" if raw else None}
+        self._query = {
+            "topic": topic,
+            "partition": "all",
+            "from": start,
+            "filter": filter,
+            "raw": "true" if raw else None,
+            "cursors": "true",
+        }
+        self._skips = SkipLog()
 
-    def read(self, cursor: str | None, wait_ms: int, max_events: int | None = None) -> Page:
-        return fetch_page(self._transport, **self._query, cursor=cursor, wait_ms=wait_ms, max_events=max_events)
+    async def read(self, cursor: str | None, wait: float, max_events: int) -> Page:
+        """See `Ottla.read`. Runs on any event loop."""
+        if wait > _MAX_WAIT_SECONDS:
+            raise ValueError(f"wait must be at most {_MAX_WAIT_SECONDS} seconds.")
+        request = page_request(self._transport, wait, **self._query, cursor=cursor, max_events=max_events)
+        return parse_page(await self._transport.call(request))
 
-    def pages(self, cursor: str | None, stop: threading.Event) -> Generator[Page, None, None]:
-        """Polls until `stop` is set, and retries indefinitely."""
-        skips = SkipLog()
-        failures = 0
-        while not stop.is_set():
-            try:
-                page = self.read(cursor, POLL_WAIT_MS)
-            except OttlaError as error:
-                if not error.retriable:
-                    raise
-                failures += 1
-                stop.wait(retry_delay(error, failures))
-            else:
-                cursor = page.cursor
-                failures = 0
-                skips.report(page)
-                yield page
+    async def poll(self, cursor: str | None) -> Page:
+        """Returns the next page of a stream, and retries indefinitely. Runs on the I/O loop."""
+        request = page_request(self._transport, _STREAM_WAIT_SECONDS, **self._query, cursor=cursor)
+        page = parse_page(await Call(self._transport).send_with_retries(request))
+        self._skips.report(page)
+        return page

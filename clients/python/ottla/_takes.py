@@ -1,17 +1,18 @@
 """The take requests of queue workers."""
 
-import threading
+import asyncio
 import uuid
 from collections import Counter
 from collections.abc import Callable
-from concurrent.futures import Future
+from contextlib import suppress
 from typing import Any
 
+from ._errors import OttlaError
 from ._lease import Lease, QueueClient
-from ._transport import OttlaError, retry_delay
+from ._transport import Call
 
 # Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt.
-_POLL_WAIT_MS = 2000
+_POLL_WAIT_SECONDS = 2
 
 # How long a finished event waits for the partition's other running handlers.
 _LINGER_SECONDS = 0.002
@@ -24,32 +25,33 @@ def partition_of(event: Any) -> Partition:
 
 
 class _Batch:
-    """The loops that share a request. The first sends it, and the nth gets its nth event."""
+    """The loops that share a request. The nth gets its nth event."""
+
+    response: asyncio.Task[Any]
 
     def __init__(self) -> None:
         self.finished: list[Lease] = []
-        self.response: Future[Any] = Future()
+        #: Set when no other loop has an event of the partition.
+        self.is_complete = asyncio.Event()
 
 
 class TakeCombiner:
-    """Takes events for the loops of one worker. Thread-safe.
+    """Takes events for the loops of one worker. Owned by the I/O loop.
 
     Loops that finish events of the same partition at about the same time share a request, which the server applies as one Raft entry.
     """
 
-    def __init__(self, queue: QueueClient, raw: bool, stop: threading.Event, is_stopping: Callable[[], bool]) -> None:
+    def __init__(self, queue: QueueClient, raw: bool, is_stopping: Callable[[], bool]) -> None:
         self._queue = queue
         self._raw = raw
         # Keeps the server from giving an idle loop the event of another loop whose lease has expired in an outage.
         self._worker = str(uuid.uuid4())
-        self._stop = stop
         self._is_stopping = is_stopping
-        self._changed = threading.Condition()  # Guards the fields below, and is not held during a request.
         # The number of loops that have an event of a partition, and have not yet asked for the next.
         self._running: Counter[Partition] = Counter()
         self._open_batches: dict[Partition, _Batch] = {}
 
-    def take(self, partition: Partition | None, finished: Lease | None) -> Any:
+    async def take(self, partition: Partition | None, finished: Lease | None) -> Any:
         """Polls once for a loop's next event. Returns a response with at most one, or None if the worker stops before there is one.
 
         Args:
@@ -57,55 +59,50 @@ class TakeCombiner:
             finished: The lease of that event, if it is to be accepted.
         """
         if partition is None:
-            return self._poll([])
-        with self._changed:
-            self._running[partition] -= 1
-            if not self._running[partition]:
-                del self._running[partition]
-                self._changed.notify_all()
-            if finished:
-                batch = self._open_batches.setdefault(partition, _Batch())
-                index = len(batch.finished)
-                batch.finished.append(finished)
+            return await self._poll([])
+        self._running[partition] -= 1
+        if not self._running[partition]:
+            del self._running[partition]
+            if partition in self._open_batches:
+                self._open_batches[partition].is_complete.set()
         if not finished:
-            return self._poll([])
-        if index == 0:
-            self._send(partition, batch)
-        response = batch.response.result()
+            return await self._poll([])
+        if partition not in self._open_batches:
+            self._open_batches[partition] = _Batch()
+            self._open_batches[partition].response = asyncio.create_task(self._send(partition))
+        batch = self._open_batches[partition]
+        index = len(batch.finished)
+        batch.finished.append(finished)
+        response = await batch.response
         return response and response | {"events": response["events"][index : index + 1]}
 
-    def _send(self, partition: Partition, batch: _Batch) -> None:
-        try:
-            with self._changed:
-                self._changed.wait_for(lambda: partition not in self._running, _LINGER_SECONDS)
-                del self._open_batches[partition]
-            batch.response.set_result(self._poll(batch.finished))
-        except BaseException as error:
-            batch.response.set_exception(error)
+    async def _send(self, partition: Partition) -> Any:
+        if partition in self._running:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(_LINGER_SECONDS):
+                    await self._open_batches[partition].is_complete.wait()
+        return await self._poll(self._open_batches.pop(partition).finished)
 
-    def _poll(self, finished: list[Lease]) -> Any:
+    async def _poll(self, finished: list[Lease]) -> Any:
         """Retries have the same id, so they get the events of a lost response."""
-        request: dict[str, object] = {"id": str(uuid.uuid4()), "worker": self._worker, "wait_ms": _POLL_WAIT_MS}
+        if self._is_stopping():
+            return None
+        fields: dict[str, object] = {"id": str(uuid.uuid4()), "worker": self._worker, "wait_ms": _POLL_WAIT_SECONDS * 1000}
         if self._raw:
-            request["raw"] = True
+            fields["raw"] = True
         if finished:
-            request["accept"] = [lease.token for lease in finished]
+            fields["accept"] = [lease.token for lease in finished]
         if len(finished) > 1:
-            request |= {"max_events": len(finished), "concurrent": True}
-        failures = 0
-        while not self._is_stopping():
-            try:
-                response = self._queue.post("take", request)
-            except OttlaError as error:
-                if not error.retriable:
-                    raise
-                failures += 1
-                self._stop.wait(retry_delay(error, failures))
-            else:
-                for lease in finished:
-                    if lease.token in response["lost"]:
-                        lease.mark_lost()
-                with self._changed:
-                    self._running.update(partition_of(event) for event in response["events"])
-                return response
-        return None
+            fields |= {"max_events": len(finished), "concurrent": True}
+        request = self._queue.request("take", fields, _POLL_WAIT_SECONDS)
+        try:
+            response = await Call(self._queue.transport).send_with_retries(request, self._is_stopping)
+        except OttlaError as error:
+            if error.retriable:
+                return None
+            raise
+        for lease in finished:
+            if lease.token in response["lost"]:
+                lease.mark_lost()
+        self._running.update(partition_of(event) for event in response["events"])
+        return response

@@ -1,45 +1,48 @@
-"""Threads for code that may never return."""
+"""Starting threads, which under gevent are greenlets of one thread."""
 
+import asyncio
 import contextvars
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future
-from queue import SimpleQueue
-from typing import Any, TypeVar
+from contextlib import contextmanager
+from typing import TypeVar
 
 _R = TypeVar("_R")
 
 
-class DaemonExecutor:
-    """Runs calls in order on one thread. Unlike with `ThreadPoolExecutor`, a call that hangs does not keep the process from exiting."""
+@contextmanager
+def hidden_event_loop() -> Iterator[None]:
+    """Surrounds code that blocks an event loop. Under gevent, the application runs meanwhile, and would take that loop for its own.
 
-    def __init__(self, name: str) -> None:
-        self._calls: SimpleQueue[tuple[Callable[[], Any], Future[Any]] | None] = SimpleQueue()
-        threading.Thread(target=self._run, name=name, daemon=True).start()
-
-    def submit(self, call: Callable[[], _R]) -> Future[_R]:
-        """Schedules a call with the caller's context variables. It cannot be cancelled."""
-        future: Future[_R] = Future()
-        future.set_running_or_notify_cancel()
-        context = contextvars.copy_context()
-        self._calls.put((lambda: context.run(call), future))
-        return future
-
-    def close(self) -> None:
-        """Ends the thread after the scheduled calls. Does not block."""
-        self._calls.put(None)
-
-    def _run(self) -> None:
-        while scheduled := self._calls.get():
-            call, future = scheduled
-            try:
-                future.set_result(call())
-            except BaseException as error:
-                future.set_exception(error)
+    Django, for example, refuses to query its database while a loop is running.
+    """
+    loop = asyncio._get_running_loop()
+    asyncio._set_running_loop(None)
+    try:
+        yield
+    finally:
+        asyncio._set_running_loop(loop)
 
 
-def run_on_new_thread(name: str, call: Callable[[], _R]) -> Future[_R]:
-    executor = DaemonExecutor(name)
-    future = executor.submit(call)
-    executor.close()
+def start_thread(name: str, run: Callable[[], object], *, daemon: bool = True) -> threading.Thread:
+    thread = threading.Thread(target=run, name=name, daemon=daemon)
+    with hidden_event_loop():
+        thread.start()
+    return thread
+
+
+def run_on_new_thread(name: str, call: Callable[[], _R], *, daemon: bool = True) -> Future[_R]:
+    """Makes a call with the caller's context variables. It cannot be cancelled."""
+    future: Future[_R] = Future()
+    future.set_running_or_notify_cancel()
+
+    def run() -> None:
+        try:
+            future.set_result(call())
+        except BaseException as error:
+            future.set_exception(error)
+
+    context = contextvars.copy_context()
+    start_thread(name, lambda: context.run(run), daemon=daemon)
     return future

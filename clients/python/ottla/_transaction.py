@@ -1,12 +1,14 @@
 """Atomic writes to several topics."""
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Coroutine, Iterable, Mapping
 from dataclasses import dataclass
-from functools import partial
+from typing import Any
 
-from ._events import NewEvent, event_fields, to_json
-from ._transport import Transport
+from ._events import NewEvent, encode, event_fields
+from ._json import to_json, with_fields
+from ._sequence import TRANSACTIONS, open_sequence
+from ._transport import Request, Transport, has
 
 
 @dataclass(frozen=True)
@@ -16,23 +18,32 @@ class TransactionReceipt:
     repeated: bool
 
 
-def transaction_events(events: Iterable[NewEvent], trace: Mapping[str, str] | None = None) -> list[dict[str, object]]:
-    return [{"topic": event.topic, **event_fields(event, trace or {})} for event in events]
+def serialize_events(events: Iterable[NewEvent], trace: Mapping[str, str] | None = None) -> list[bytes]:
+    """Runs on the caller's thread, because the iterable and the values are the application's."""
+    return [to_json(encode("topic", event.topic) | event_fields(event, trace or {})) for event in events]
 
 
-def commit_transaction(transport: Transport, fields: Mapping[str, object], id: str | None = None) -> TransactionReceipt:
-    """Commits a transaction, with retries.
-
-    Args:
-        fields: The events and, unless there is an `id`, the sequence, lease or cursor that identifies a retry.
-        id: The idempotency key.
-    """
+def prepare_transaction(transport: Transport, events: Iterable[NewEvent], id: str | None) -> Coroutine[Any, Any, TransactionReceipt]:
+    """Validates and serializes a transaction. Returns the coroutine that commits it on the I/O loop."""
+    if id is not None and not re.fullmatch("[ -~]{1,256}", id):
+        raise ValueError("The id must have 1 to 256 printable ASCII characters.")
+    serialized = serialize_events(events)
     # In request headers, the trace context may differ between attempts with the same id.
-    headers = dict(transport.trace_context())
-    if id is not None:
-        if not re.fullmatch("[ -~]{1,256}", id):
-            raise ValueError("The id must have 1 to 256 printable ASCII characters.")
-        headers["Idempotency-Key"] = id
-    body = to_json(fields)
-    response = transport.retry(partial(transport.request, "POST", transport.path("transaction"), body, headers=headers))
+    trace = transport.trace_context()
+
+    async def commit() -> TransactionReceipt:
+        if id is not None:
+            return await commit_transaction(transport, serialized, {}, {**trace, "Idempotency-Key": id})
+        with open_sequence(TRANSACTIONS) as sequence:
+            return await commit_transaction(transport, serialized, sequence, trace)
+
+    return commit()
+
+
+async def commit_transaction(
+    transport: Transport, events: list[bytes], fields: Mapping[str, object], headers: Mapping[str, str]
+) -> TransactionReceipt:
+    """Commits with retries. Unless `headers` has an idempotency key, `fields` has the sequence, lease or cursor that identifies a retry."""
+    body = with_fields(b'{"events":[%b]}' % b",".join(events), fields)
+    response = await transport.call(Request("POST", transport.path("transaction"), has("committed"), body, headers=headers))
     return TransactionReceipt(response.get("repeated", False))

@@ -1,90 +1,79 @@
-"""HTTP requests, errors and retry delays."""
+"""Calls to the API, with the retries, deadlines and tokens that docs/internals/retries.md specifies."""
 
-import json
-import logging
-import os
+import asyncio
+import math
 import random
-import re
 import ssl
-import threading
 import time
 from collections.abc import Callable, Mapping
-from functools import partial
-from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
-from typing import Any, NamedTuple, TypeVar
-from urllib.parse import quote, urlencode, urlsplit
+from contextlib import suppress
+from dataclasses import KW_ONLY, dataclass, field
+from email.utils import mktime_tz, parsedate_tz
+from typing import Any
+from urllib.parse import quote, urlencode
 
-from ._json import parse_json
+from ._errors import OttlaError, PartlyCommitted
+from ._http import Endpoint, Response
+from ._json import parse_json, to_json
+from ._log import warn
+from ._loop import run_async, until_stopped
+from ._tokens import Tokens, token_failed
 from ._trace import Tracer, current_trace_context
 
-_R = TypeVar("_R")
-LOG = logging.getLogger("ottla")
-_REQUEST_TIMEOUT = 30
-_MAX_IDLE_SECONDS = 4
+_MAX_ATTEMPT_SECONDS = 30
+_MAX_RETRY_AFTER_SECONDS = 60
 _FAILURES_PER_WARNING = 30
 
 
-class OttlaError(Exception):
-    """An error response from the server, or a client-side error with one of these codes:
-
-    - `no_response`: the connection failed or the request timed out.
-    - `tls_failed`: the TLS handshake failed.
-    - `bad_response`: the response did not come from the Ottla API, for example an error page of a proxy.
-
-    Stability: stable.
-    """
-
-    def __init__(self, code: str, detail: str = "", **problem: Any) -> None:
-        super().__init__(detail or code)
-        self.code = code
-        self.status: int | None = problem.get("status")
-        self.retriable: bool = problem.get("retriable", False)
-        #: After a failed publish, False means that no attempt appended the event.
-        self.may_be_appended: bool = problem.get("may_be_appended") is not False
-        #: The request field that was rejected.
-        self.field: str | None = problem.get("field")
-        #: The line of the error in a filter or manifest, starting at 1.
-        self.line: int | None = problem.get("line")
-        #: The column of the error in a filter, starting at 1.
-        self.column: int | None = problem.get("column")
-        #: The JSON Pointer to the part of a value that violates its schema.
-        self.pointer: str | None = problem.get("pointer")
+def has(name: str) -> Callable[[Any], bool]:
+    return lambda response: isinstance(response, dict) and name in response
 
 
-class PartlyCommitted(OttlaError):
-    """The error of a publish that only some partitions have committed. The response has the result of each event."""
-
-    def __init__(self, **problem: Any) -> None:
-        super().__init__(**problem)
-        self.response = problem
+def is_empty(response: Any) -> bool:
+    return response is None
 
 
-class _IdleConnection(NamedTuple):
-    connection: HTTPConnection
-    #: The `time.monotonic` value of its last use.
-    since: float
+def is_anything(response: Any) -> bool:
+    return True
+
+
+@dataclass(frozen=True)
+class Request:
+    method: str
+    path: str
+    #: Tells Ottla's parsed response from a gateway's page with a successful status.
+    expects: Callable[[Any], bool]
+    body: Mapping[str, object] | bytes | None = None
+    _: KW_ONLY
+    headers: Mapping[str, str] = field(default_factory=dict)
+    parse: Callable[[str], Any] = parse_json
+    #: The seconds for which the server may wait for events. They are added to the time limits.
+    wait: float = 0
+    #: The code of an error that is retried although the server does not call it retriable.
+    retried_code: str | None = None
 
 
 class Transport:
     """Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. Thread-safe."""
 
     def __init__(
-        self, urls: str, token: str | None, tls: ssl.SSLContext | None, cluster: str | None, retry_for: float, tracer: Tracer | None
+        self,
+        urls: str,
+        token: str | Callable[[], str] | None,
+        tls: ssl.SSLContext | None,
+        cluster: str | None,
+        timeout: float,
+        tracer: Tracer | None,
     ) -> None:
-        self._urls = [urlsplit(url.strip().rstrip("/")) for url in urls.split(",")]
-        if not all(url.scheme in ("http", "https") and url.hostname and url.port != 0 and "@" not in url.netloc for url in self._urls):
-            raise ValueError("The URL must look like http://HOST:PORT or https://HOST:PORT.")
-        if re.search("[^!-~]", token or ""):
-            raise ValueError("The token must contain only visible ASCII characters.")
-        self._headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
-        self._tls = tls
+        if not 0 < timeout < math.inf:
+            raise ValueError(f"The timeout must be a positive number of seconds, not {timeout}.")
+        self.endpoints = [Endpoint(url, tls) for url in urls.split(",")]
+        self.tokens = Tokens(token)
+        self.timeout = timeout
+        #: The index of the endpoint in use. Owned by the I/O loop.
+        self.node = 0
         self._cluster = cluster or None
         self._tracer = tracer
-        self.retry_for = retry_for
-        self._lock = threading.RLock()  # Guards the three fields below.
-        self._node = 0
-        self._idle: list[_IdleConnection] = []  # Oldest first.
-        self._pid = os.getpid()
 
     def path(self, *segments: str, **parameters: object) -> str:
         """Returns an encoded path, whose query has the cluster and the parameters that are not None."""
@@ -93,117 +82,125 @@ class Transport:
             if segment in ("", ".", ".."):
                 raise ValueError(f"Invalid name: {segment!r}")
         present = {name: value for name, value in (parameters | {"cluster": self._cluster}).items() if value is not None}
+        for name, value in present.items():
+            if isinstance(value, float) and not math.isfinite(value):
+                raise ValueError(f"{name} must be a finite number, not {value}.")
         path = "".join("/" + quote(segment, safe="") for segment in segments)
         return f"{path}?{urlencode(present)}" if present else path
 
     def trace_context(self) -> Mapping[str, str]:
+        """Calls the application's tracer, so it must not run on the I/O loop."""
         return current_trace_context(self._tracer)
 
-    def send_idempotent(self, method: str, path: str, body: Mapping[str, object] | None = None) -> Any:
-        """Sends a request that is safe to repeat, with retries."""
-        return self.retry(partial(self.request, method, path, body))
+    async def call(self, request: Request) -> Any:
+        """Sends a request that is safe to repeat, with retries until the client's timeout. Runs on any event loop."""
+        return await run_async(Call(self, self.timeout + request.wait).send_with_retries(request))
 
-    def retry(self, send: Callable[[], _R]) -> _R:
-        """Repeats `send` after retriable errors, for up to `retry_for`. The final error's `may_be_appended` covers all attempts."""
-        deadline = time.monotonic() + self.retry_for
+    async def call_once(self, request: Request) -> Any:
+        """Sends a request without retries. Runs on any event loop."""
+        return await run_async(Call(self, self.timeout, is_retried=False).send(request))
+
+
+class Call:
+    """The attempts to send one request, and the waits between them. It ends after `timeout` seconds. Owned by the I/O loop."""
+
+    def __init__(self, transport: Transport, timeout: float = math.inf, *, is_retried: bool = True) -> None:
+        self._transport = transport
+        self._deadline = time.monotonic() + timeout
+        self._share = timeout / len(transport.endpoints) if is_retried else timeout
+        self._has_repeated_for_token = False
+        self.failures = 0
+        self._last_cause: object = None
+        # For each node that has sent `Retry-After`, the `time.monotonic` value before which it gets no further attempt.
+        self._retry_at: dict[int, float] = {}
+
+    def _has_time(self) -> bool:
+        return time.monotonic() < self._deadline
+
+    async def send_with_retries(self, request: Request, give_up: Callable[[], bool] = lambda: False) -> Any:
+        """Repeats a request after retriable errors. The final error's `may_be_appended` covers all attempts.
+
+        Args:
+            give_up: Ends the retries with the last error, but does not abort an attempt.
+        """
         may_be_appended = False
-        failures = 0
         while True:
             try:
-                return send()
+                return await self.send(request)
             except OttlaError as error:
                 may_be_appended = error.may_be_appended = may_be_appended or error.may_be_appended
-                if not error.retriable or time.monotonic() >= deadline:
+                error.retriable = error.retriable or error.code == request.retried_code
+                if not error.retriable or not await until_stopped(self.back_off(error), give_up) or give_up():
                     raise
-                failures += 1
-                time.sleep(retry_delay(error, failures))
 
-    def request(
-        self,
-        method: str,
-        path: str,
-        body: Mapping[str, object] | bytes | None = None,
-        *,
-        timeout: float = _REQUEST_TIMEOUT,
-        headers: Mapping[str, str] | None = None,
-        parse: Callable[[str], Any] = parse_json,
-    ) -> Any:
-        """See `Ottla.request`. `timeout` can shorten the socket timeout."""
-        node, connection = self._connection()
-        url = self._urls[node]
+    async def send(self, request: Request) -> Any:
+        """Makes one attempt, and returns the parsed response."""
+        if not self._has_time():
+            raise OttlaError("no_response", "The timeout ended before the request could be sent.", retriable=True, may_be_appended=False)
+        deadline = min(self._deadline, time.monotonic() + min(self._share, _MAX_ATTEMPT_SECONDS) + request.wait)
         try:
-            connection.timeout = min(timeout, _REQUEST_TIMEOUT)
-            if connection.sock:
-                connection.sock.settimeout(connection.timeout)
-            content = json.dumps(body).encode() if isinstance(body, Mapping) else body
-            connection.request(method, url.path + path, content, {**self._headers, **(headers or {})})
-            response = _parse_response(connection.getresponse(), parse)
-        except (OttlaError, OSError, HTTPException, json.JSONDecodeError) as raised:
-            connection.close()
-            if isinstance(raised, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(raised)):
-                raise OttlaError("tls_failed", f"TLS with {url.geturl()} failed: {raised}", may_be_appended=False) from None
-            error = raised if isinstance(raised, OttlaError) else OttlaError("no_response", f"{url.netloc}: {raised}", retriable=True)
-            with self._lock:
-                if error.retriable and self._node == node:
-                    self._node = (node + 1) % len(self._urls)
-                    self.close()
-            raise error from None
-        except BaseException:
-            # For example KeyboardInterrupt. A long poll that stayed open could still take an event.
-            connection.close()
-            raise
-        with self._lock:
-            self._idle.append(_IdleConnection(connection, time.monotonic()))
-            self._pid = os.getpid()
-            if self._node != node:
-                self.close()
-        return response
-
-    def close(self) -> None:
-        """Closes the idle connections. The client stays usable."""
-        with self._lock:
-            while self._idle:
-                self._idle.pop().connection.close()
-
-    def _connection(self) -> tuple[int, HTTPConnection]:
-        with self._lock:
-            # A forked process must not share its parent's sockets, and a proxy may have closed old ones.
-            if self._pid != os.getpid() or (self._idle and time.monotonic() - self._idle[-1].since > _MAX_IDLE_SECONDS):
-                self.close()
-            url = self._urls[self._node]
-            if self._idle:
-                return self._node, self._idle.pop().connection
-            if url.scheme == "https":
-                return self._node, HTTPSConnection(url.netloc, context=self._tls)
-            return self._node, HTTPConnection(url.netloc)
-
-    def try_request(self, method: str, path: str, body: Mapping[str, object] | None = None) -> OttlaError | None:
-        """Sends a best-effort request whose failure cannot lose events. Logs and returns the error instead of raising it."""
+            async with asyncio.timeout_at(deadline):
+                token, origin = await self._transport.tokens.get()
+        except TimeoutError:
+            raise token_failed("it did not return in time") from None
         try:
-            self.request(method, path, body)
-            return None
+            return await self._send_to_node(request, token, deadline)
         except OttlaError as error:
-            LOG.warning("%s %s failed: %s", method, path, error)
-            return error
+            if origin is None or error.status != 401 or error.code == "bad_response":
+                raise
+            self._transport.tokens.discard(origin)
+            if self._has_repeated_for_token:
+                error.retriable = True
+                raise
+        self._has_repeated_for_token = True
+        return await self.send(request)
+
+    async def back_off(self, error: OttlaError) -> bool:
+        """Waits before the next attempt. Returns whether there is time for one."""
+        self.failures += 1
+        if self._has_time() and ((error.code, error.status) != self._last_cause or self.failures % _FAILURES_PER_WARNING == 1):
+            warn("Retrying after %s: %s", error.code, error)
+        self._last_cause = error.code, error.status
+        backoff = min(0.025 * (1 << min(self.failures, 6)), 1) * random.uniform(1, 2)
+        retry_at = max(time.monotonic() + backoff, self._retry_at.get(self._transport.node, -math.inf))
+        await asyncio.sleep(min(retry_at, self._deadline) - time.monotonic())
+        return retry_at < self._deadline and self._has_time()
+
+    async def _send_to_node(self, request: Request, token: str | None, deadline: float) -> Any:
+        node = self._transport.node
+        endpoint = self._transport.endpoints[node]
+        body = to_json(request.body) if isinstance(request.body, Mapping) else request.body
+        headers = {**request.headers, "Authorization": f"Bearer {token}"} if token else request.headers
+        try:
+            response = await endpoint.send(request.method, request.path, body, headers, deadline)
+            if response.retry_after:
+                self._retry_at[node] = time.monotonic() + min(_parse_retry_after(response.retry_after), _MAX_RETRY_AFTER_SECONDS)
+            return _parse_response(response, request, endpoint)
+        except OttlaError as error:
+            if error.retriable and self._transport.node == node:
+                self._transport.node = (node + 1) % len(self._transport.endpoints)
+            raise
 
 
-def _parse_response(response: HTTPResponse, parse: Callable[[str], Any]) -> Any:
+def _parse_retry_after(text: str) -> float:
+    """Returns seconds, or 0 for a malformed header."""
+    with suppress(ValueError, OverflowError):
+        date = parsedate_tz(text)
+        return mktime_tz(date) - time.time() if date else max(int(text), 0)
+    return 0
+
+
+def _parse_response(response: Response, request: Request, endpoint: Endpoint) -> Any:
     status = response.status
-    content_type = response.headers.get_content_type()
-    body = response.read()
-    if status == 204:
-        return None
-    if status < 300 and content_type == "application/json":
-        return parse(body.decode(errors="surrogatepass"))
-    if content_type == "application/problem+json":
-        problem = json.loads(body)
-        raise PartlyCommitted(**problem) if problem.get("committed") is False else OttlaError(**problem)
-    detail = f"Unexpected non-JSON response: {status} {body[:200]!r}"
-    raise OttlaError("bad_response", detail, status=status, retriable=status in (429, 502, 503, 504))
-
-
-def retry_delay(error: OttlaError, failures: int) -> float:
-    """Returns the retry delay in seconds: exponential backoff with jitter, up to 2 s."""
-    if failures % _FAILURES_PER_WARNING == 1:
-        LOG.warning("Retrying: %s", error)
-    return min(0.025 * (1 << min(failures, 6)), 1) * random.uniform(1, 2)
+    with suppress(ValueError, RecursionError):
+        if status >= 400:
+            problem = parse_json(response.body.decode())
+            if isinstance(problem, dict) and isinstance(problem.get("code"), str) and isinstance(problem.get("retriable"), bool):
+                problem["status"] = status
+                raise PartlyCommitted(**problem) if problem.get("committed") is False else OttlaError(**problem)
+        elif status == 204 or (status < 300 and response.content_type == "application/json"):
+            parsed = None if status == 204 else request.parse(response.body.decode(errors="surrogatepass"))
+            if request.expects(parsed):
+                return parsed
+    detail = f"The response from {endpoint.label} is not Ottla's: {status} {response.body[:200]!r}"
+    raise OttlaError("bad_response", detail, status=status, retriable=status != 413, may_be_appended=status != 413)

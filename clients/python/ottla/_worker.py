@@ -1,184 +1,226 @@
 """Queue workers, as specified in docs/internals/workers.md."""
 
+import asyncio
 import math
-import threading
 import time
-from collections.abc import Callable
-from concurrent.futures import FIRST_COMPLETED, Future, wait
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 
-from ._events import parse_event
-from ._handler import UnusableHandler, run_handler
-from ._job import Job, Postpone, Rejected, RetryLater
+from ._errors import OttlaError
+from ._handler import UnusableHandler
+from ._job import Postpone, Rejected, RetryLater
 from ._lease import Lease, QueueClient
+from ._log import warn
+from ._loop import STOP_SECONDS, io_loop, until_stopped
 from ._takes import Partition, TakeCombiner, partition_of
-from ._threads import DaemonExecutor, run_on_new_thread
-from ._transport import LOG, OttlaError, retry_delay
+from ._transport import Call
 
-# How long a stopping worker retries an acknowledgement.
-_FINAL_ACK_SECONDS = 10
 # How soon a loop notices that a renewal has shortened the time limit.
 _DEADLINE_CHECK_SECONDS = 1
 _MAX_REASON_CHARS = 200
 _MAX_CONCURRENCY = 1000
 
 
-class Worker:
-    """Runs one loop per concurrent job, once. An error of one loop stops the others, and is raised when their handlers have ended."""
+class Attempt:
+    """One call of the handler, which happens outside the I/O loop. Thread-safe."""
 
-    def __init__(self, queue: QueueClient, handle: Callable[[Job], object], concurrency: int, raw: bool, stop: threading.Event) -> None:
+    def __init__(self, lease: Lease, is_stopping: Callable[[], bool]) -> None:
+        self.lease = lease
+        self._is_stopping = is_stopping
+        self._loop = asyncio.get_running_loop()
+        #: The handler's exception, or None. It is passed as a value, because raising a `SystemExit` would end the I/O loop.
+        self.outcome: asyncio.Future[BaseException | None] = self._loop.create_future()
+
+    def begin(self) -> bool:
+        """Returns whether the handler may be called now. Otherwise, its event goes back to the queue after `end`."""
+        if self._is_stopping():
+            self.lease.lost.set()
+        return not self.lease.lost.is_set()
+
+    def end(self, error: BaseException | None) -> None:
+        """Reports that the handler has ended. Only the first report counts."""
+        self._loop.call_soon_threadsafe(lambda: None if self.outcome.done() else self.outcome.set_result(error))
+
+
+class Worker:
+    """Runs one loop per concurrent job, once. An error of one loop stops the others. Owned by the I/O loop.
+
+    Args:
+        start: Starts an attempt without blocking.
+        has_fixed_thread: Whether all handlers run on one thread, so that no other can start while one exceeds its time limit.
+    """
+
+    def __init__(
+        self,
+        queue: QueueClient,
+        start: Callable[[Attempt], None],
+        concurrency: int,
+        raw: bool,
+        is_stopped: Callable[[], bool],
+        has_fixed_thread: bool = False,
+    ) -> None:
         if not 1 <= concurrency <= _MAX_CONCURRENCY:
             raise ValueError(f"The concurrency must be from 1 to {_MAX_CONCURRENCY}, not {concurrency}.")
         self.queue = queue
-        self.handle = handle
-        self.concurrency = concurrency
-        self.takes = TakeCombiner(queue, raw, stop, self.is_stopping)
-        self.stop = stop
-        #: Whether `run` is about to end. `stop` cannot record that, because other workers may share it.
+        self.start = start
+        self.takes = TakeCombiner(queue, raw, self.is_stopping)
+        self.is_stopped = is_stopped
+        self.has_fixed_thread = has_fixed_thread
+        #: Whether `run` is about to end. The application's `stop` cannot record that, because other workers may share it.
         self.exiting = False
-        #: Completes if `run` is interrupted, after which the loops no longer wait for their handlers.
-        self.interrupted: Future[None] = Future()
+        #: The first error that has stopped the worker. The caller of `run` raises it.
+        self.error: BaseException | None = None
+        self._attempts: set[Attempt] = set()
+        self._loops = [_WorkerLoop(self) for _ in range(concurrency)]
 
     def is_stopping(self) -> bool:
-        return self.exiting or self.stop.is_set()
+        """Thread-safe."""
+        return self.exiting or self.is_stopped()
 
-    def run(self) -> None:
-        """See `Ottla.work`."""
-        if self.concurrency == 1:
-            _WorkerLoop(self).run()
-            return
-        loops = []
+    @contextmanager
+    def waiting_for(self, attempt: Attempt) -> Iterator[None]:
+        self._attempts.add(attempt)
         try:
-            for _ in range(self.concurrency):
-                loops.append(run_on_new_thread("ottla-worker", _WorkerLoop(self).run))
-            wait(loops)
-        except BaseException:
-            self.exiting = True
-            self.interrupted.set_result(None)
-            wait(loops)
-            raise
-        for loop in loops:
-            loop.result()
+            yield
+        finally:
+            self._attempts.remove(attempt)
+
+    def fail(self, error: BaseException) -> None:
+        self.exiting = True
+        self.error = self.error or error
+
+    def abort(self, *, wait_for_handlers: bool) -> None:
+        """Stops the worker, notifies the running handlers, and gives their events back. Thread-safe."""
+
+        def abandon_attempts() -> None:
+            for attempt in self._attempts:
+                attempt.lease.abandon()
+                if not wait_for_handlers:
+                    attempt.end(None)
+
+        self.exiting = True
+        io_loop().call_soon_threadsafe(abandon_attempts)
+
+    async def run(self) -> None:
+        """See `Ottla.work`."""
+        if not await until_stopped(self._run_loops(), lambda: self.is_stopping() and not self._attempts, STOP_SECONDS):
+            warn("Stopped without a response from the server, events may be redelivered: queue=%s", self.queue.name)
+
+    async def _run_loops(self) -> bool:
+        await asyncio.gather(*(loop.run() for loop in self._loops))
+        return True
 
 
 class _WorkerLoop:
-    """Takes and processes one event at a time. It runs once, on one thread."""
+    """Takes and processes one event at a time. It runs once."""
 
     def __init__(self, worker: Worker) -> None:
         self._worker = worker
         self._queue = worker.queue
-        # Reused, so that handlers can keep thread-local resources such as database connections.
-        self._handler_thread: DaemonExecutor | None = None
         # The lease of a finished event. It is accepted with the next take, which saves a request.
         self._finished: Lease | None = None
 
-    def run(self) -> None:
+    async def run(self) -> None:
         try:
             previous: Partition | None = None
-            while response := self._worker.takes.take(previous, self._finished):
+            while response := await self._worker.takes.take(previous, self._finished):
                 previous = self._finished = None
                 for event in response["events"]:
                     previous = partition_of(event)
                     lease = Lease(self._queue, event, response["lease_ms"] / 1000)
                     lease.update_time_limit(response)
-                    self._process(Job(**vars(parse_event(event)), delivery=event["delivery"], _lease=lease), lease)
-        finally:
-            self._worker.exiting = True
-            self._release_handler_thread()
-            if self._finished:
-                self._acknowledge(self._finished, "accept")
+                    await self._process(lease)
+        except Exception as error:
+            self._worker.fail(error)
+        if self._finished:
+            await self._acknowledge(self._finished, "accept")
 
-    def _process(self, job: Job, lease: Lease) -> None:
+    async def _process(self, lease: Lease) -> None:
         if self._worker.is_stopping():
-            self._acknowledge(lease, "postpone")
+            await self._acknowledge(lease, "postpone")
             return
+        attempt = Attempt(lease, self._worker.is_stopping)
+        with self._worker.waiting_for(attempt):
+            await self._run_handler(attempt)
+        if lease.timed_out:
+            await self._release_timed_out(attempt)
+        else:
+            await self._finish(lease, attempt.outcome.result())
+
+    async def _run_handler(self, attempt: Attempt) -> None:
+        """Renews the lease until the handler ends, or exceeds its time limit."""
+        lease = attempt.lease
+        self._worker.start(attempt)
+        renewals = asyncio.create_task(lease.keep_renewing())
         try:
-            with lease.renewing():
-                self._run_handler(job, lease)
-        except (UnusableHandler, KeyboardInterrupt, SystemExit) as error:
-            self._worker.exiting = True
+            while not attempt.outcome.done() and (remaining := lease.deadline - time.monotonic()) > 0:
+                await asyncio.wait([attempt.outcome], timeout=min(remaining, _DEADLINE_CHECK_SECONDS))
+        finally:
+            renewals.cancel()
+        if not attempt.outcome.done():
+            lease.mark_timed_out()
+
+    async def _release_timed_out(self, attempt: Attempt) -> None:
+        await self._acknowledge(attempt.lease, "release", reason="it exceeded its time limit")
+        if self._worker.has_fixed_thread:
+            with self._worker.waiting_for(attempt):
+                error = await attempt.outcome
+            if isinstance(error, (KeyboardInterrupt, SystemExit)):
+                self._worker.fail(error)
+
+    async def _finish(self, lease: Lease, error: BaseException | None) -> None:
+        if isinstance(error, (UnusableHandler, KeyboardInterrupt, SystemExit)):
+            self._worker.fail(error)
             # An event that makes its handler exit with an error must use attempts, or it would stop every worker forever.
             if isinstance(error, SystemExit) and error.code:
-                self._fail(lease, error)
+                await self._fail(lease, error)
             else:
-                self._acknowledge(lease, "postpone")
-            raise
-        except BaseException as error:
-            self._fail(lease, error)
+                await self._acknowledge(lease, "postpone")
+        elif error is not None:
+            await self._fail(lease, error)
         else:
-            if lease.timed_out:
-                self._acknowledge(lease, "release", reason="it exceeded its time limit")
-            elif lease.lost.is_set():
+            await lease.verify_if_expired()
+            if lease.lost.is_set():
                 # A handler that was notified of a lost lease may have returned without finishing.
-                self._acknowledge(lease, "postpone")
+                await self._acknowledge(lease, "postpone")
             elif not lease.accepted:
                 self._finished = lease
 
-    def _run_handler(self, job: Job, lease: Lease) -> None:
-        """Python cannot abort a thread, so a handler that this loop may have to abandon runs on another one."""
-        if lease.deadline == math.inf and self._worker.concurrency == 1:
-            run_handler(self._worker.handle, job)
-            return
-        self._handler_thread = self._handler_thread or DaemonExecutor("ottla-handler")
-        handled = self._handler_thread.submit(lambda: run_handler(self._worker.handle, job))
-        done: set[Future[None]] = set()
-        try:
-            while not done and (remaining := lease.deadline - time.monotonic()) > 0:
-                done, _ = wait([handled, self._worker.interrupted], min(remaining, _DEADLINE_CHECK_SECONDS), FIRST_COMPLETED)
-        except BaseException:
-            lease.abandon()
-            raise
-        if handled in done:
-            handled.result()
-        elif done:
-            lease.abandon()
-        else:
-            lease.mark_timed_out()
-            self._release_handler_thread()
-
-    def _release_handler_thread(self) -> None:
-        if self._handler_thread:
-            self._handler_thread.close()
-            self._handler_thread = None
-
-    def _fail(self, lease: Lease, error: BaseException) -> None:
+    async def _fail(self, lease: Lease, error: BaseException) -> None:
         if not isinstance(error, Postpone):
-            LOG.warning("Handler failed: %s", lease.label, exc_info=error)
+            # Waiting keeps a slow log from falling ever further behind.
+            await asyncio.wait([asyncio.wrap_future(warn("Handler failed: %s", lease.label, error=error))])
         if lease.lost.is_set():
-            self._acknowledge(lease, "postpone")
+            await self._acknowledge(lease, "postpone")
         elif isinstance(error, Rejected):
-            self._acknowledge(lease, "reject", reason=_reason(error))
+            await self._acknowledge(lease, "reject", reason=_reason(error))
         elif isinstance(error, Postpone):
-            self._acknowledge(lease, "postpone", reason=_reason(error), delay_ms=error.delay_ms)
+            await self._acknowledge(lease, "postpone", reason=_reason(error), delay_ms=error.delay_ms)
         elif isinstance(error, RetryLater):
-            self._acknowledge(lease, "release", reason=_reason(error), delay_ms=error.delay_ms)
-        elif self._worker.stop.is_set() or (self._worker.exiting and not isinstance(error, SystemExit)):
-            self._acknowledge(lease, "postpone")
+            await self._acknowledge(lease, "release", reason=_reason(error), delay_ms=error.delay_ms)
+        elif self._worker.is_stopped() or (self._worker.exiting and not isinstance(error, SystemExit)):
+            await self._acknowledge(lease, "postpone")
         else:
-            self._acknowledge(lease, "release", reason=_reason(error))
+            await self._acknowledge(lease, "release", reason=_reason(error))
 
-    def _acknowledge(self, lease: Lease, ack_type: str, **fields: object) -> None:
+    async def _acknowledge(self, lease: Lease, ack_type: str, **fields: object) -> None:
         """Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease expires."""
-        deadline = time.monotonic() + _FINAL_ACK_SECONDS
-        failures = 0
-        while not lease.accepted:
-            try:
-                response = self._queue.post("ack", {ack_type: lease.token, **fields})
-                # After a retry, the lease may have been ended by the first attempt.
-                if response["lost"] and failures == 0:
-                    lease.mark_lost()
-                return
-            except OttlaError as error:
-                stopping = self._worker.is_stopping()
-                if not error.retriable and "delay_ms" in fields:
-                    LOG.warning("Retry delay rejected, using the queue's backoff: %s: %s", lease.label, error)
-                    ack_type = "release"
-                    del fields["delay_ms"]
-                elif not error.retriable or (stopping and time.monotonic() > deadline):
-                    LOG.warning("Acknowledgement failed, the event may be redelivered: %s: %s", lease.label, error)
-                    return
-                else:
-                    failures += 1
-                    time.sleep(retry_delay(error, failures))
+        if lease.accepted:
+            return
+        # After a stop, a timeout also gives each node a share of the remaining time.
+        call = Call(self._queue.transport, STOP_SECONDS if self._worker.is_stopping() else math.inf)
+        try:
+            response = await call.send_with_retries(self._queue.request("ack", {ack_type: lease.token, **fields}))
+        except OttlaError as error:
+            if not error.retriable and fields.pop("delay_ms", None) is not None:
+                warn("Retry delay rejected, using the queue's backoff: %s: %s", lease.label, error)
+                await self._acknowledge(lease, "release", **fields)
+            else:
+                warn("Acknowledgement failed, the event may be redelivered: %s: %s", lease.label, error)
+            return
+        # After a retry, the lease may have been ended by the first attempt.
+        if response["lost"] and not call.failures:
+            lease.mark_lost()
 
 
 def _reason(error: BaseException) -> str:

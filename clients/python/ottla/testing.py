@@ -1,22 +1,86 @@
-"""A temporary server for an application's tests. See docs/testing.md."""
+"""A temporary server, events and jobs for an application's tests. See docs/testing.md."""
 
 import os
 import re
 import subprocess
 import threading
+import time
+import uuid
 from collections import deque
+from collections.abc import Coroutine, Iterable
 from pathlib import Path
-from typing import Self
+from typing import Any, Self
 
 from ._client import Ottla
+from ._events import Event, NewEvent
+from ._job import AsyncJob, Job
+from ._json import parse_json, to_json
+from ._lease import require_acceptable
+from ._transaction import serialize_events
 
-__all__ = ["TemporaryServer"]
+__all__ = ["TemporaryServer", "accepted_with", "create_async_job", "create_event", "create_job"]
 
 _READY_LINE = re.compile(r"Ottla is ready at (\S+)(?:.*Kafka.*?([^\s,;()]+:\d+))?")
 # Includes the time that the launcher may need for a build or a start-up cache.
 _START_TIMEOUT = 600
 _STOP_TIMEOUT = 30
 _MAX_LOG_LINES = 200
+
+
+def create_event(value: object = None, **fields: Any) -> Event:
+    """Creates an event for a unit test of a handler. Its value is what a reader would get if `value` were published.
+
+    Stability: experimental.
+
+    Args:
+        fields: Other fields of `Event`. By default, it is at offset 0 of partition 0 of the topic `test`, and has a new `uid`.
+    """
+    text = None if value is None or isinstance(value, bytes) else to_json(value).decode()
+    defaults: dict[str, Any] = {
+        "topic": "test",
+        "partition": 0,
+        "offset": 0,
+        "timestamp_ms": round(time.time() * 1000),
+        "id": None,
+        "key": None,
+        "value": value if text is None else parse_json(text),
+        "headers": {},
+        "uid": str(uuid.uuid4()),
+        "raw_value": text,
+    }
+    return Event(**defaults | fields)
+
+
+def create_job(value: object = None, *, delivery: int = 1, **fields: Any) -> Job:
+    """Creates a job that belongs to no queue, as `create_event` does. Set its `lease_lost` to simulate a loss. Stability: experimental."""
+    return Job(**vars(create_event(value, **fields)), delivery=delivery, _lease=_TestLease())
+
+
+def create_async_job(value: object = None, *, delivery: int = 1, **fields: Any) -> AsyncJob:
+    """Like `create_job`, for a handler of `AsyncOttla`. Stability: experimental."""
+    return AsyncJob(**vars(create_event(value, **fields)), delivery=delivery, _lease=_TestLease())
+
+
+def accepted_with(job: Job | AsyncJob) -> list[NewEvent] | None:
+    """Returns the events that a handler has passed to `accept_with` of a job from this module, or None. Stability: experimental."""
+    if not isinstance(job._lease, _TestLease):
+        raise TypeError("The job must come from create_job or create_async_job.")
+    return job._lease.events
+
+
+class _TestLease:
+    def __init__(self) -> None:
+        self.lost = threading.Event()
+        self.events: list[NewEvent] | None = None
+
+    def accept_with(self, events: Iterable[NewEvent]) -> Coroutine[Any, Any, None]:
+        listed = list(events)
+        serialize_events(listed)  # Rejects what a real job would.
+        return self._record(listed)
+
+    async def _record(self, events: list[NewEvent]) -> None:
+        require_acceptable(self.events is not None, self.lost)
+        self.events = events
 
 
 class TemporaryServer:

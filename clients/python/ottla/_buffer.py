@@ -1,0 +1,261 @@
+"""A producer's events in one process, from their `send` until their futures are complete."""
+
+import asyncio
+import contextvars
+import math
+import queue
+import threading
+import time
+from collections import deque
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from typing import Any
+
+from ._errors import OttlaError
+from ._events import NewEvent, Receipt
+from ._lanes import Lane, Lanes
+from ._log import warn
+from ._loop import io_loop
+from ._sender import PendingEvent, Sender
+from ._threads import start_thread
+from ._transport import Request, Transport, has
+
+_PARTITION_COUNT_MAX_AGE_SECONDS = 60
+# While events keep arriving, the I/O loop fetches them at this interval, which is cheaper than waking it for each.
+_FETCH_INTERVAL_SECONDS = 0.001
+# How soon the producer's thread notices a `send` that an exception such as KeyboardInterrupt has left half done.
+_RECOVERY_SECONDS = 1
+
+
+@dataclass(frozen=True)
+class Limits:
+    """See `Ottla.producer`."""
+
+    linger: float
+    batch_bytes: int
+    buffer_bytes: int
+
+    def __post_init__(self) -> None:
+        for name, value in vars(self).items():
+            if not 0 <= value < math.inf:
+                raise ValueError(f"{name} must be finite and not negative, but is {value}.")
+
+
+class BufferedEvent(PendingEvent):
+    def __init__(self, event: NewEvent, id: str | None, trace: Mapping[str, str], future: Any) -> None:
+        super().__init__(event, id, trace)
+        #: A future of `concurrent.futures` or of `asyncio`. Only the producer knows which.
+        self.future = future
+        #: Set if the `send` ends with an exception while it waits for space. The event is then dropped, unless it is in a lane.
+        self.is_withdrawn = False
+        #: The position among the producer's events, or -1 while the event is in the inbox.
+        self.number = -1
+        self.queued_at = math.inf
+        self.is_reported = False
+        self.on_admission: asyncio.Event | None = None
+
+
+class Buffer:
+    """Batches a producer's events. An event passes through three places, each with its own thread:
+
+    1. `add` appends it to the inbox, on any thread of the application.
+    2. The I/O loop moves it to a lane once there is space, and sends it. All methods run there, unless they say otherwise.
+    3. The producer's thread completes its future, which may run callbacks of the application.
+
+    Invariants: the producer's thread runs while an event is in any of these places, and so keeps the process alive. The I/O loop takes no
+    lock, because a signal handler may wait for it while its thread is inside `add`.
+    """
+
+    def __init__(self, transport: Transport, topic: str, limits: Limits, complete: Callable[[list[BufferedEvent]], None]) -> None:
+        self._loop = io_loop()
+        self._transport = transport
+        self._topic = topic
+        self._sender = Sender(transport, topic)
+        self._limits = limits
+        self._complete = complete
+        self._inbox: deque[BufferedEvent] = deque()
+        self._will_dispatch = False  # Whether the I/O loop is going to look at the inbox.
+        # Events with results, and what to call on the I/O loop once their futures are complete.
+        self._results: queue.SimpleQueue[tuple[list[BufferedEvent], Callable[[], object]]] = queue.SimpleQueue()
+        self._completed_bytes = 0  # Cumulative. Written by the producer's thread.
+
+        self._lock = threading.RLock()  # Guards the two fields below.
+        self._added_bytes = 0  # Cumulative.
+        self._thread: threading.Thread | None = None
+
+        # The I/O loop owns the remaining fields.
+        self._lanes: Lanes[BufferedEvent] = Lanes()
+        self._bytes_in_lanes = 0
+        # Cumulative event counts: events that have left the inbox, and events to send without lingering.
+        self._admitted_count = self._flush_count = 0
+        self._timer: asyncio.TimerHandle | None = None
+        self._dispatched = asyncio.Event()
+        self._partition_count = 1
+        self._partition_count_expires_at = -math.inf
+        self._failure: Exception | None = None
+        self._logged_kinds: set[str] = set()
+
+    def add(self, event: BufferedEvent) -> bool:
+        """Adds an event without blocking. Returns False if the caller should then `wait_for_space`. Thread-safe."""
+        with self._lock:
+            self._thread = self._thread or start_thread("ottla-producer", self._run_thread, daemon=False)
+            buffered_bytes = self._added_bytes - self._completed_bytes
+            self._added_bytes += event.size_bytes
+            self._inbox.append(event)
+        if not self._will_dispatch:
+            self._wake_io_loop()
+        return self._fits(event, buffered_bytes)
+
+    def is_in_callback(self) -> bool:
+        """Returns whether the caller is the producer's thread, which must not wait for events. Thread-safe."""
+        return threading.current_thread() is self._thread
+
+    async def wait_for_space(self, event: BufferedEvent) -> None:
+        self._dispatch()
+        if event.number < 0:
+            event.on_admission = asyncio.Event()
+            await event.on_admission.wait()
+
+    async def flush(self) -> None:
+        """See `Producer.flush`."""
+        count = self._admitted_count + len(self._inbox)
+        self._flush_count = max(self._flush_count, count)
+        self._dispatch()
+        while self._admitted_count < count or self._lanes.first_incomplete() < count:
+            await self._dispatched.wait()
+        failure, self._failure = self._failure, None
+        if failure:
+            raise failure
+
+    def _fits(self, event: BufferedEvent, buffered_bytes: int) -> bool:
+        return not buffered_bytes or buffered_bytes + event.size_bytes <= self._limits.buffer_bytes
+
+    def _wake_io_loop(self) -> None:
+        self._will_dispatch = True
+        # A batch belongs to no caller, so it gets nobody's context variables.
+        self._loop.call_soon_threadsafe(self._dispatch, context=contextvars.Context())
+
+    def _run_thread(self) -> None:
+        """Runs on the producer's thread, until all events are complete."""
+        while True:
+            try:
+                events, on_completed = self._results.get(timeout=_RECOVERY_SECONDS)
+            except queue.Empty:
+                self._wake_io_loop()
+            else:
+                self._complete(events)
+                self._completed_bytes += sum(event.size_bytes for event in events)
+                self._loop.call_soon_threadsafe(on_completed)
+            if self._end_thread_if_idle():
+                return
+
+    def _end_thread_if_idle(self) -> bool:
+        """Runs on the producer's thread. It does not wait for the lock, whose owner may be in a signal handler that waits for a flush."""
+        if not self._lock.acquire(blocking=False):
+            return False
+        try:
+            if self._completed_bytes == self._added_bytes:
+                self._thread = None
+            return self._thread is None
+        finally:
+            self._lock.release()
+
+    def _dispatch(self) -> None:
+        """Moves events from the inbox to the lanes, starts the batches that are due, and schedules its next run."""
+        self._will_dispatch = False
+        count_before = self._admitted_count
+        self._admit_events()
+        delay = self._start_batches()
+        if self._admitted_count > count_before:
+            self._will_dispatch = True
+            delay = min(delay, _FETCH_INTERVAL_SECONDS)
+        if self._timer:
+            self._timer.cancel()
+        self._timer = self._loop.call_later(delay, self._dispatch) if delay < math.inf else None
+        self._dispatched.set()
+        self._dispatched.clear()
+
+    def _admit_events(self) -> None:
+        now = time.monotonic()
+        for _ in range(len(self._inbox)):
+            event = self._inbox[0]
+            if event.is_withdrawn:
+                self._results.put(([event], lambda: None))
+            elif self._fits(event, self._bytes_in_lanes):
+                event.number = self._admitted_count
+                event.queued_at = now
+                self._bytes_in_lanes += event.size_bytes
+                self._lanes.add(event)
+            else:
+                self._flush_count = max(self._flush_count, int(self._lanes.first_incomplete()) + 1)
+                return
+            self._inbox.popleft()
+            self._admitted_count += 1
+            if event.on_admission:
+                event.on_admission.set()
+
+    def _start_batches(self) -> float:
+        """Returns the seconds until the linger time of the next batch ends, or infinity."""
+        batch_bytes = min(self._limits.batch_bytes, self._sender.max_batch_bytes)
+        while lane := self._lanes.next(self._partition_count if self._has_partition_count() else 1):
+            first = lane.waiting[0]
+            linger = first.queued_at + self._limits.linger - time.monotonic()
+            if linger > 0 and first.number >= self._flush_count and self._lanes.waiting_bytes < batch_bytes:
+                return linger
+            self._lanes.begin_batch(lane, batch_bytes)
+            self._loop.start_task(self._send(lane))
+        return math.inf
+
+    async def _send(self, lane: Lane[BufferedEvent]) -> None:
+        batch = lane.in_flight
+        deadline = min(time.monotonic(), batch[-1].queued_at + self._limits.linger) + self._transport.timeout
+        try:
+            await self._sender.deliver(batch, deadline, lambda: self._report(batch))
+        except Exception as unexpected:  # Complete every future, so that no caller blocks forever.
+            for event in batch:
+                event.result = event.result or unexpected
+        await self._report(batch).wait()
+        await self._update_partition_count(batch)
+        self._bytes_in_lanes -= sum(event.size_bytes for event in batch)
+        lane.in_flight = []
+        self._dispatch()
+
+    def _report(self, batch: list[BufferedEvent]) -> asyncio.Event:
+        """Passes the new results of a batch to the producer's thread. Returns an event that is set when their futures are complete."""
+        events = [event for event in batch if event.result and not event.is_reported]
+        for event in events:
+            event.is_reported = True
+            if isinstance(event.result, Exception):
+                self._record_failure(event.result)
+        completed = asyncio.Event()
+        if events:
+            self._results.put((events, completed.set))
+        else:
+            completed.set()
+        return completed
+
+    def _record_failure(self, error: Exception) -> None:
+        self._failure = self._failure or error
+        kind = error.code if isinstance(error, OttlaError) else type(error).__name__
+        if kind not in self._logged_kinds:
+            self._logged_kinds.add(kind)
+            warn("Send failed, further failures of this kind are not logged: topic=%s code=%s: %s", self._topic, kind, error)
+
+    def _has_partition_count(self) -> bool:
+        return time.monotonic() < self._partition_count_expires_at
+
+    async def _update_partition_count(self, batch: list[BufferedEvent]) -> None:
+        """Fetches the count if a backlog needs it. A failure only limits the producer to one request in flight, until the count expires."""
+        receipts = [(event, event.result) for event in batch if isinstance(event.result, Receipt)]
+        if any(not receipt.repeated and self._lanes.is_misrouted(event, receipt.partition) for event, receipt in receipts):
+            self._partition_count_expires_at = -math.inf
+        if not receipts or self._has_partition_count() or not self._lanes.has_backlog():
+            return
+        count = 1
+        with suppress(Exception):
+            topic = await self._transport.call_once(Request("GET", self._transport.path("topic", self._topic), has("partitions")))
+            # The server may encode the keys of a framed topic, so their partitions cannot be predicted.
+            count = 1 if topic.get("schema_validation") == "framed" else topic["partitions"]
+        self._partition_count = count
+        self._partition_count_expires_at = time.monotonic() + _PARTITION_COUNT_MAX_AGE_SECONDS

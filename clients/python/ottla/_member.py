@@ -1,0 +1,157 @@
+"""The session of a member of a consumer group."""
+
+import asyncio
+import math
+import time
+from typing import Any, TypedDict
+
+from ._errors import OttlaError
+from ._events import encode, milliseconds
+from ._log import warn
+from ._reader import Page, SkipLog, page_request, parse_page
+from ._transport import Call, Request, Transport, has, is_empty
+
+_POLL_WAIT_SECONDS = 1
+# Also bounds the time for which another member waits for a partition, apart from the running handler.
+_MAX_HEARTBEAT_INTERVAL_SECONDS = 5
+
+
+class GroupOptions(TypedDict, total=False):
+    """See `Ottla.consume`. Stability: stable."""
+
+    start: str
+    filter: str | None
+    raw: bool
+    max_events: int
+    client_id: str | None
+    session_timeout: float
+
+
+def _now() -> float:
+    """Like `time.monotonic`, but on Linux also counts the time for which the machine was suspended."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME) if hasattr(time, "CLOCK_BOOTTIME") else time.monotonic()
+
+
+def _partitions(response: Any, field: str) -> frozenset[int]:
+    return frozenset(each["partition"] for each in response[field])
+
+
+class Member:
+    """Joins a group, polls, and sends heartbeats. Owned by the I/O loop, except that any thread may call `may_handle`.
+
+    Invariant: `owns` is true only if the member has had the partition without interruption since its latest poll was sent. A heartbeat
+    can revive an expired session, but another member may have advanced meanwhile, so only a new poll restores the ownership.
+    """
+
+    def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions) -> None:
+        if unknown := options.keys() - GroupOptions.__annotations__.keys():
+            raise TypeError(f"Unexpected keyword arguments: {sorted(unknown)}")
+        self._transport = transport
+        self._session_timeout = options.get("session_timeout", 45)
+        self._subscription: dict[str, object] = {
+            "topics": [topic],
+            "group": group,
+            "from": options.get("start", "earliest"),
+            "auto_commit": False,
+            "session_timeout_ms": milliseconds("session_timeout", self._session_timeout),
+            **encode("filter", options.get("filter")),
+            **encode("client_id", options.get("client_id")),
+        }
+        self._query = {"max_events": options.get("max_events"), "raw": "true" if options.get("raw") else None}
+        page_request(transport, _POLL_WAIT_SECONDS, cursor=None, **self._query)  # Rejects invalid options before the member joins.
+        self._skips = SkipLog()
+        self.id: int | None = None
+        self._joining: asyncio.Task[None] | None = None
+        self._heartbeats: asyncio.Task[None] | None = None
+        self._is_leaving = False
+        # The earliest time at which the server may end the session.
+        self._expires_at = -math.inf
+        # The partitions that the latest poll has listed as assigned, and as revoking.
+        self._assigned: frozenset[int] = frozenset()
+        self._revoking: frozenset[int] = frozenset()
+        # The partitions that all heartbeats since that poll was sent have listed, as assigned or revoking. None before the first.
+        self._kept: frozenset[int] | None = None
+        self._must_poll = False
+
+    def may_handle(self) -> bool:
+        """Returns whether a handler may start for an event of the latest page."""
+        # In this order, because a heartbeat sets the flag before it extends an expired session.
+        return _now() < self._expires_at and not self._must_poll
+
+    def owns(self, partition: int) -> bool:
+        return _now() < self._expires_at and (self._kept is None or partition in self._kept)
+
+    async def poll(self, cursor: str | None) -> Page:
+        """Joins if necessary, and returns the next page. Retries indefinitely."""
+        # An aborted join could leave a member that holds partitions until its session expires, so `leave` waits for it.
+        self._joining = self._joining or asyncio.create_task(self._join())
+        await asyncio.shield(self._joining)
+        self._heartbeats = self._heartbeats or asyncio.create_task(self._send_heartbeats())
+        while True:
+            self._kept = None
+            self._must_poll = False
+            sent_at = _now()
+            request = page_request(self._transport, _POLL_WAIT_SECONDS, consumer_id=self.id, cursor=cursor, **self._query)
+            response = await Call(self._transport).send_with_retries(request)
+            self._expires_at = max(self._expires_at, sent_at + self._session_timeout)
+            announced = self._revoking
+            self._assigned = _partitions(response, "assignment")
+            self._revoking = _partitions(response, "revoking")
+            # The server reassigns partitions at the poll after the one that announces it, so that one must not wait for the handlers.
+            if self._revoking <= announced:
+                self._check_assignment()
+                page = parse_page(response)
+                self._skips.report(page)
+                return page
+
+    async def leave(self) -> None:
+        """Leaves the group. The next poll joins as a new member."""
+        self._is_leaving = True
+        if self._heartbeats:
+            self._heartbeats.cancel()
+        try:
+            if self._joining:
+                await asyncio.gather(self._joining, return_exceptions=True)
+            if self.id is not None:
+                await self._transport.call_once(Request("DELETE", f"/consumer/{self.id}", is_empty))
+        except OttlaError as error:
+            warn("Leaving the group failed: consumer_id=%s: %s", self.id, error)
+        finally:
+            self.id = self._joining = self._heartbeats = None
+            self._is_leaving = False
+
+    async def _join(self) -> None:
+        request = Request("POST", self._transport.path("consumer"), has("consumer_id"), self._subscription)
+        response = await Call(self._transport).send_with_retries(request, lambda: self._is_leaving)
+        self.id = response["consumer_id"]
+
+    async def _send_heartbeats(self) -> None:
+        request = Request("POST", f"/consumer/{self.id}/heartbeat", has("assignment"))
+        interval = min(self._session_timeout / 3, _MAX_HEARTBEAT_INTERVAL_SECONDS)
+        sent_at = _now()
+        while True:
+            await asyncio.sleep(sent_at + interval - _now())
+            sent_at = _now()
+            try:
+                response = await Call(self._transport, self._session_timeout / 3).send_with_retries(request)
+            except OttlaError as error:
+                warn("Heartbeat failed: consumer_id=%s: %s", self.id, error)
+                if not error.retriable:
+                    self._keep_only(frozenset())
+            else:
+                self._on_heartbeat(response, sent_at)
+
+    def _on_heartbeat(self, response: Any, sent_at: float) -> None:
+        revoking = _partitions(response, "revoking")
+        self._keep_only(_partitions(response, "assignment") | revoking if _now() < self._expires_at else frozenset())
+        if revoking:
+            self._must_poll = True
+        self._expires_at = max(self._expires_at, sent_at + self._session_timeout)
+
+    def _keep_only(self, partitions: frozenset[int]) -> None:
+        self._kept = partitions if self._kept is None else self._kept & partitions
+        self._check_assignment()
+
+    def _check_assignment(self) -> None:
+        if self._kept is not None and not self._assigned <= self._kept:
+            self._must_poll = True

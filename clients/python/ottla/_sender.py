@@ -1,0 +1,154 @@
+"""Publishing a batch, with retries."""
+
+import math
+import time
+import uuid
+from collections.abc import Callable, Mapping, Sequence
+from typing import Any
+
+from ._errors import OttlaError, PartlyCommitted
+from ._events import NewEvent, Receipt, event_fields
+from ._json import to_json, to_text, with_fields
+from ._lanes import Route
+from ._sequence import open_sequence
+from ._transport import Call, Request, Transport, has
+
+
+class PendingEvent:
+    """A serialized event that is buffered or in flight."""
+
+    def __init__(self, event: NewEvent, id: str | None, trace: Mapping[str, str]) -> None:
+        self.json = to_json(event_fields(event, trace) | ({} if id is None else {"id": id}))
+        self.size_bytes = len(self.json)  # Excludes a generated id.
+        self.route = _route_of(event, id)
+        self.has_id = id is not None
+        self.chosen_partition: int | None = None
+        self.may_be_appended = False
+        self.result: Receipt | Exception | None = None
+
+    def request_json(self) -> bytes:
+        return self.json if self.chosen_partition is None else with_fields(self.json, {"partition": self.chosen_partition})
+
+
+def _route_of(event: NewEvent, id: str | None) -> Route:
+    if isinstance(event.partition, int):
+        return event.partition
+    if event.key_schema_id is not None:
+        return None
+    key = id if event.key is None else event.key
+    if key is None:
+        return "any"
+    return key if isinstance(key, bytes) else to_text(key).encode()
+
+
+def _is_sequence_refused(failed: Mapping[PendingEvent, OttlaError]) -> bool:
+    """Returns whether the server has no space for the producer, and no attempt may have appended any of the failed events."""
+    is_full = any(error.code == "too_many_producers" for error in failed.values())
+    return is_full and not any(event.may_be_appended for event in failed)
+
+
+async def publish(transport: Transport, topic: str, event: PendingEvent) -> Receipt:
+    """See `Ottla.publish`. Runs on the I/O loop."""
+    await Sender(transport, topic).deliver([event], time.monotonic() + transport.timeout)
+    if isinstance(event.result, Exception):
+        raise event.result
+    assert event.result
+    return event.result
+
+
+class Sender:
+    """Sends batches to one topic. Owned by the I/O loop."""
+
+    def __init__(self, transport: Transport, topic: str) -> None:
+        self._transport = transport
+        self._topic = topic
+        self._path = transport.path("events", topic=topic)
+        #: Half the size of the smallest batch that was rejected as too large.
+        self.max_batch_bytes = math.inf
+
+    async def deliver(self, batch: Sequence[PendingEvent], deadline: float, on_retry: Callable[[], object] = lambda: None) -> None:
+        """Sends a batch with retries until a `time.monotonic` value, and sets the result of each event.
+
+        A request has either a sequence or an id for every event. Invariant: an event gets a generated id only if no attempt may have
+        appended it, and keeps that id.
+
+        Args:
+            on_retry: Is called before each wait, when some events may already have a result.
+        """
+        call = Call(self._transport, deadline - time.monotonic())
+        if any(event.has_id for event in batch):
+            failed = await self._post_with_ids(batch, call, on_retry)
+        else:
+            with open_sequence(self._topic) as sequence:
+                failed = await self._post_with_retries(batch, sequence, call, on_retry)
+        events = list(failed)
+        # Under a new sequence, the server would not recognize what an earlier attempt has appended.
+        may_change_request = all(event.has_id or not event.may_be_appended for event in events)
+        rejection = next((error for error in failed.values() if not error.retriable), None) if may_change_request else None
+        if rejection and rejection.code == "partition_out_of_range" and any(event.chosen_partition is not None for event in events):
+            # The topic may have been re-created with fewer partitions.
+            for event in events:
+                event.chosen_partition = None
+            await self.deliver(events, deadline, on_retry)
+        elif rejection and rejection.status in (400, 413, 422) and len(events) > 1:
+            if rejection.status == 413 and rejection.code != "record_too_large":
+                self.max_batch_bytes = min(self.max_batch_bytes, sum(event.size_bytes for event in events) / 2)
+            # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
+            await self.deliver(events[: len(events) // 2], deadline, on_retry)
+            await self.deliver(events[len(events) // 2 :], deadline, on_retry)
+        else:
+            for event, last in failed.items():
+                event.result = OttlaError(detail=str(last), **vars(last))
+                event.result.may_be_appended = event.may_be_appended
+
+    async def _post_with_ids(
+        self, batch: Sequence[PendingEvent], call: Call, on_retry: Callable[[], object]
+    ) -> dict[PendingEvent, OttlaError]:
+        for event in batch:
+            if not event.has_id:
+                event.json = with_fields(event.json, {"id": str(uuid.uuid4())})
+                event.has_id = True
+        return await self._post_with_retries(batch, {}, call, on_retry)
+
+    async def _post_with_retries(
+        self, batch: Sequence[PendingEvent], sequence: Mapping[str, object], call: Call, on_retry: Callable[[], object]
+    ) -> dict[PendingEvent, OttlaError]:
+        """Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has the failed events."""
+        while True:
+            failed = await self._post(batch, sequence, call)
+            if sequence and _is_sequence_refused(failed):
+                return await self._post_with_ids(list(failed), call, on_retry)
+            error = next((each for each in failed.values() if each.retriable), None)
+            if not error:
+                return failed
+            on_retry()
+            if not await call.back_off(error):
+                return failed
+            if not sequence:
+                batch = list(failed)
+
+    async def _post(self, batch: Sequence[PendingEvent], sequence: Mapping[str, object], call: Call) -> dict[PendingEvent, OttlaError]:
+        """Makes one attempt to send a batch. Gives the committed events their receipts, and returns the other ones in order."""
+
+        def has_results(response: Any) -> bool:
+            return has("cluster")(response) and len(response.get("events", ())) == len(batch)
+
+        failed = {}
+        try:
+            body = with_fields(b'{"events":[%b]}' % b",".join(event.request_json() for event in batch), sequence)
+            try:
+                response = await call.send(Request("POST", self._path, has_results, body))
+            except PartlyCommitted as error:
+                response = error.response
+            for event, result in zip(batch, response["events"], strict=True):
+                if event.result:
+                    continue
+                if "error" in result:
+                    failed[event] = OttlaError(**result["error"])
+                else:
+                    event.result = Receipt(response["cluster"], result["partition"], result["offset"], result.get("repeated", False))
+        except OttlaError as error:
+            failed = {event: error for event in batch if not event.result}
+        for event, failure in failed.items():
+            event.may_be_appended = event.may_be_appended or (failure.may_be_appended and failure.status != 413)
+        return failed
