@@ -56,6 +56,12 @@ async function requestApiVersions(address) {
   return response.readInt16BE(8);
 }
 
+test('pytest: a handler is tested without a server', { timeout }, async (t) => {
+  const runner = startRunner(t, [...runners.pytest.command, 'test_billing.py']);
+
+  assert.equal(await runner.exitCode, 0, runner.output);
+});
+
 for (const [name, { command, documented, shared }] of Object.entries(runners)) {
   const it = (claim, body) => test(`${name}: ${claim}`, { timeout }, body);
 
