@@ -228,7 +228,8 @@ class ProcessTest(unittest.TestCase):
         secure = self.enterContext(StubServer(tls))
         with socket.create_server(("127.0.0.1", 0)) as probe:
             port = probe.getsockname()[1]
-        (self.directory / "proxy.conf").write_text(f'Port {port}\nListen 127.0.0.1\nTimeout 60\nBasicAuth ada secret\nLogFile "proxy.log"\n')
+        settings = [f"Port {port}", "Listen 127.0.0.1", "Timeout 60", "BasicAuth ada secret", 'LogFile "proxy.log"']
+        (self.directory / "proxy.conf").write_text("\n".join(settings) + "\n")
         self.start("tinyproxy", "-d", "-c", "proxy.conf")
         self.environment = {name: value for name, value in self.environment.items() if not name.lower().endswith("_proxy")}
         self.environment |= {name: f"http://ada:secret@127.0.0.1:{port}" for name in ("HTTP_PROXY", "HTTPS_PROXY")}

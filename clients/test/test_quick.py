@@ -290,6 +290,9 @@ class ValueTest(StubTest):
                 self.assertRaises(ValueError, call, number)
         self.assertEqual(self.server.requests, [])
 
+    def test_rejects_a_path_that_would_change_the_host(self):
+        self.assertRaisesRegex(ValueError, "slash", self.ottla.request, "GET", "@other.invalid/")
+
     def test_sends_a_large_body_without_a_warning(self):
         with warnings.catch_warnings():
             warnings.filterwarnings("error", module="aiohttp")
@@ -497,10 +500,8 @@ class InterfaceTest(StubTest):
     def test_has_the_same_parameters_in_both_clients(self):
         def parameters(owner):
             methods = {name: method for name, method in inspect.getmembers(owner, inspect.ismethod) if not name.startswith("_")}
-            return {
-                name: [(each.name, each.kind, each.default) for each in inspect.signature(method).parameters.values() if each.name != "stop"]
-                for name, method in methods.items()
-            }
+            signatures = {name: inspect.signature(method).parameters.values() for name, method in methods.items()}
+            return {name: [(p.name, p.kind, p.default) for p in each if p.name != "stop"] for name, each in signatures.items()}
 
         ottla = AsyncOttla(self.server.url)
         self.assertEqual(parameters(ottla), parameters(self.ottla))

@@ -52,6 +52,11 @@ class Request:
     #: The code of an error that is retried although the server does not call it retriable.
     retried_code: str | None = None
 
+    def __post_init__(self) -> None:
+        # Otherwise it would become a part of the URL's host, which would get the token.
+        if not self.path.startswith("/"):
+            raise ValueError(f"The path must start with a slash: {self.path!r}")
+
 
 class Transport:
     """Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. Thread-safe."""
