@@ -3,8 +3,8 @@ package io.ottla.kafka.request;
 import io.ottla.security.authentication.Principal;
 import io.ottla.service.Services;
 import java.net.InetAddress;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The sender of a request, and its per-connection state. Used by the connection's thread.
@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * @param oldestBatches tracks the order of the batches received on the connection
  * @param rejectedBatches tracks the batches that the client must retry; used when responses are
  *     written
- * @param session the connection's share session, if any
+ * @param sessions the share sessions that the connection holds; thread-safe
  */
 public record Client(
     String id,
@@ -23,12 +23,11 @@ public record Client(
     Services services,
     OldestBatchTracker oldestBatches,
     RejectedBatchTracker rejectedBatches,
-    AtomicReference<Optional<ConnectionSession>> session) {
-  /** A session that ends when its connection closes. */
+    Set<ConnectionSession> sessions) {
+  /** A session that ends when the connection that holds it closes. Thread-safe. */
   public interface ConnectionSession {
-
-    /** Returns the number of partitions that the session remembers. Any thread may call this. */
-    int partitionCount();
+    /** Returns the session's memory, as a number of remembered partitions. */
+    int sizeInPartitions();
 
     /** Ends the session and releases its resources. */
     void end();
@@ -43,6 +42,6 @@ public record Client(
         services,
         new OldestBatchTracker(),
         new RejectedBatchTracker(),
-        new AtomicReference<>(Optional.empty()));
+        ConcurrentHashMap.newKeySet());
   }
 }

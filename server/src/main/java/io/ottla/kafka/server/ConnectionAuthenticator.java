@@ -19,7 +19,7 @@ import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -51,8 +51,7 @@ final class ConnectionAuthenticator {
   private final SaslSession sasl;
   private final OldestBatchTracker oldestBatches = new OldestBatchTracker();
   private final RejectedBatchTracker rejectedBatches = new RejectedBatchTracker();
-  private final AtomicReference<Optional<Client.ConnectionSession>> session =
-      new AtomicReference<>(Optional.empty());
+  private final Set<Client.ConnectionSession> sessions = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Identity identity;
   private boolean failed;
 
@@ -151,19 +150,19 @@ final class ConnectionAuthenticator {
             services,
             oldestBatches,
             rejectedBatches,
-            session);
+            sessions);
   }
 
   /** Returns the number of partitions for which the connection keeps state between requests. */
   int rememberedPartitions() {
     return oldestBatches.partitionCount()
         + rejectedBatches.partitionCount()
-        + session.get().map(Client.ConnectionSession::partitionCount).orElse(0);
+        + sessions.stream().mapToInt(Client.ConnectionSession::sizeInPartitions).sum();
   }
 
-  /** Ends the share session, if any. Called when the connection closes. */
-  void endSession() {
-    session.getAndSet(Optional.empty()).ifPresent(Client.ConnectionSession::end);
+  /** Ends the share sessions that the connection holds. Called when it closes. */
+  void endSessions() {
+    sessions.forEach(Client.ConnectionSession::end);
   }
 
   /** Returns the principal's quota tracker, or an unlimited one before authentication. */

@@ -166,7 +166,7 @@ final class KafkaConnection implements EvictableClient {
       pending.endWait();
       close();
       // A share fetch that is still running may acquire records, which the session must release.
-      pending.close(authenticator::endSession);
+      pending.close(authenticator::endSessions);
       resources.close();
     }
   }

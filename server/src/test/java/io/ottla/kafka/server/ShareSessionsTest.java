@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
+import io.ottla.kafka.handler.topic.Administration;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -18,9 +19,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgePartition;
+import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgeTopic;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData.AcknowledgementBatch;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
@@ -33,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests members of a share group that lose their connection, and with it their session. */
+/** Tests how the sessions of a share group's members relate to their connections. */
 class ShareSessionsTest {
   private static final byte ACCEPT = 1;
 
@@ -105,6 +110,96 @@ class ShareSessionsTest {
     }
   }
 
+  /** franz-go sends ShareFetch on one connection, and ShareAcknowledge on another. */
+  @Test
+  void franzGoAcknowledgesAndClosesItsSessionOnASecondConnection() throws IOException {
+    try (var fetches = new KafkaSocket(port);
+        var others = new KafkaSocket(port)) {
+      assertThat(fetch(fetches, "m", 0, 0)).isTrue();
+      assertThat(acknowledge(others, "m", 1, 0)).containsOnlyKeys(Errors.NONE);
+      assertThat(continueSession(fetches, "m", 2, 1)).isEqualTo(Errors.NONE);
+      assertThat(value(queue.counts()).inFlight()).isOne();
+
+      assertThat(acknowledge(others, "m", -1, 1)).containsOnlyKeys(Errors.NONE);
+
+      assertThat(value(queue.counts()).accepted()).isEqualTo(2);
+      assertThat(continueSession(fetches, "m", 4, 1)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+    }
+  }
+
+  @Test
+  void membersThatShareAConnectionHaveTheirOwnSessions() throws IOException {
+    try (var socket = new KafkaSocket(port)) {
+      assertThat(fetch(socket, "first", 0, 0)).isTrue();
+      assertThat(fetch(socket, "second", 1, 0)).isTrue();
+
+      assertThat(value(queue.counts()).inFlight()).isEqualTo(2);
+      assertThat(acknowledge(socket, "third", 1, 0))
+          .containsOnlyKeys(Errors.SHARE_SESSION_NOT_FOUND);
+      assertThat(continueSession(socket, "first", 1, 0)).isEqualTo(Errors.NONE);
+      assertThat(continueSession(socket, "second", 1, 1)).isEqualTo(Errors.NONE);
+    }
+
+    await().until(() -> value(queue.counts()).inFlight() == 0);
+  }
+
+  @Test
+  void sessionEndsWithTheConnectionOfItsLatestFetch() throws IOException {
+    try (var latest = new KafkaSocket(port)) {
+      try (var earlier = new KafkaSocket(port)) {
+        assertThat(fetch(earlier, "moves", 0, 0)).isTrue();
+        assertThat(fetch(earlier, "stays", 1, 0)).isTrue();
+        assertThat(continueSession(latest, "moves", 1, 0)).isEqualTo(Errors.NONE);
+      }
+      await().until(() -> value(queue.counts()).inFlight() == 1);
+
+      assertThat(continueSession(latest, "moves", 2, 0)).isEqualTo(Errors.NONE);
+    }
+
+    await().until(() -> value(queue.counts()).inFlight() == 0);
+  }
+
+  @Test
+  void shareAcknowledgeNeitherOpensNorReplacesASession() throws IOException {
+    try (var socket = new KafkaSocket(port)) {
+      assertThat(fetch(socket, "m", 0, 0)).isTrue();
+
+      assertThat(acknowledge(socket, "m", 0, 0))
+          .containsOnlyKeys(Errors.INVALID_SHARE_SESSION_EPOCH);
+
+      assertThat(acknowledge(socket, "m", 1, 0)).containsOnlyKeys(Errors.NONE);
+    }
+  }
+
+  /** Adds a partition to a session, and acquires its record if that is available. */
+  private Errors continueSession(KafkaSocket socket, String member, int epoch, int partition)
+      throws IOException {
+    var request = request(member, new FetchPartition().setPartitionIndex(partition));
+    request.setShareSessionEpoch(epoch).setMaxRecords(1);
+    return ((ShareFetchResponse) socket.call(2, request)).error();
+  }
+
+  /** Accepts a partition's record with ShareAcknowledge, and returns the error counts. */
+  private Map<Errors, Integer> acknowledge(
+      KafkaSocket socket, String member, int epoch, int partition) throws IOException {
+    var batch =
+        new ShareAcknowledgeRequestData.AcknowledgementBatch().setAcknowledgeTypes(List.of(ACCEPT));
+    var topic = new AcknowledgeTopic().setTopicId(topicId());
+    topic
+        .partitions()
+        .add(
+            new AcknowledgePartition()
+                .setPartitionIndex(partition)
+                .setAcknowledgementBatches(List.of(batch)));
+    var request = new ShareAcknowledgeRequestData().setGroupId(queue.queue().name());
+    request.setMemberId(member).setShareSessionEpoch(epoch).topics().add(topic);
+    return socket.call(2, request).errorCounts();
+  }
+
+  private Uuid topicId() {
+    return Administration.toKafkaUuid(queue.topics().getFirst().id());
+  }
+
   private void fetchAndDisconnect(String member, int partition) throws IOException {
     try (var socket = new KafkaSocket(port)) {
       assertThat(fetch(socket, member, partition, 0)).isTrue();
@@ -133,11 +228,7 @@ class ShareSessionsTest {
   }
 
   private ShareFetchRequestData request(String member, FetchPartition partition) {
-    UUID topicId = queue.topics().getFirst().id();
-    var topic =
-        new FetchTopic()
-            .setTopicId(
-                new Uuid(topicId.getMostSignificantBits(), topicId.getLeastSignificantBits()));
+    var topic = new FetchTopic().setTopicId(topicId());
     topic.partitions().add(partition);
     var request = new ShareFetchRequestData().setGroupId(queue.queue().name()).setMemberId(member);
     request.topics().add(topic);

@@ -5,7 +5,6 @@ import static io.ottla.kafka.handler.topic.Administration.toKafkaUuid;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
-import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.Records;
 import io.ottla.platform.memory.MemoryPool;
@@ -39,7 +38,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -75,6 +73,10 @@ final class ShareFetch {
   private final Map<PartitionId, List<Ack>> acks = new HashMap<>();
   private @Nullable ServedQueue queue;
   private @Nullable ShareSession session;
+
+  /** The partitions to acquire records from: those of the session, or none for ShareAcknowledge. */
+  private Set<PartitionId> subscribed = new HashSet<>();
+
   private Errors error = Errors.NONE;
   private int epoch;
   private long leaseId;
@@ -90,22 +92,8 @@ final class ShareFetch {
       MemoryPool responseMemory) {
     ShareFetchRequestData request = call.body();
     ShareFetch fetch = new ShareFetch(call, openSessions);
-    Set<PartitionId> subscribed =
-        fetch.openSession(request.groupId(), request.memberId(), request.shareSessionEpoch());
-    for (var topic : request.topics()) {
-      for (var partition : topic.partitions()) {
-        PartitionId id = new PartitionId(toJavaUuid(topic.topicId()), partition.partitionIndex());
-        subscribed.add(id);
-        for (var batch : partition.acknowledgementBatches()) {
-          fetch.addAcks(id, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes());
-        }
-      }
-    }
-    for (var topic : request.forgottenTopicsData()) {
-      topic
-          .partitions()
-          .forEach(p -> subscribed.remove(new PartitionId(toJavaUuid(topic.topicId()), p)));
-    }
+    fetch.findSession(request.groupId(), request.memberId(), request.shareSessionEpoch());
+    fetch.updateSession(request);
     boolean acquires =
         !request.isRenewAck() && request.shareSessionEpoch() != ShareSession.FINAL_EPOCH;
     var limits =
@@ -136,7 +124,7 @@ final class ShareFetch {
       Call<ShareAcknowledgeRequestData> call, ConcurrentMap<Long, ShareSession> openSessions)
       throws InterruptedException {
     ShareFetch fetch = new ShareFetch(call, openSessions);
-    fetch.openSession(
+    fetch.findSession(
         call.body().groupId(), call.body().memberId(), call.body().shareSessionEpoch());
     for (var topic : call.body().topics()) {
       for (var partition : topic.partitions()) {
@@ -151,12 +139,8 @@ final class ShareFetch {
     return new Response.Ready(fetch.acknowledgeResponse());
   }
 
-  /**
-   * Resolves the queue and the share session, or sets {@code error}. Returns the session's mutable
-   * partition set.
-   */
-  private Set<PartitionId> openSession(
-      @Nullable String group, @Nullable String member, int requestEpoch) {
+  /** Resolves the queue and the share session, and advances its epoch, or sets {@code error}. */
+  private void findSession(@Nullable String group, @Nullable String member, int requestEpoch) {
     epoch = requestEpoch;
     switch (ShareGroups.findQueue(call, group == null ? "" : group, Action.CONSUME)
         .then(ServedQueue::requireNotWebhook)) {
@@ -171,21 +155,44 @@ final class ShareFetch {
             Lease.idForRequest(
                 call.permissions().owner(),
                 servedQueue.queue().id() + "/" + call.broker().brokerId() + "/" + member);
-        if (epoch == ShareSession.INITIAL_EPOCH) {
-          replaceSession(Optional.of(ShareSession.open(servedQueue, leaseId, openSessions)));
-        }
-        session = (ShareSession) call.client().session().get().orElse(null);
-        error =
-            session == null
-                ? Errors.SHARE_SESSION_NOT_FOUND
-                : session.advanceEpoch(servedQueue, epoch);
+        ShareSession found =
+            epoch == ShareSession.INITIAL_EPOCH && call.body() instanceof ShareFetchRequestData
+                ? ShareSession.open(servedQueue, leaseId, openSessions, call.client().sessions())
+                : openSessions.get(leaseId);
+        error = found == null ? Errors.SHARE_SESSION_NOT_FOUND : found.advanceEpoch(epoch);
+        session = error == Errors.NONE ? found : null;
       }
     }
-    return session == null || error != Errors.NONE ? new HashSet<>() : session.partitions;
   }
 
-  private void replaceSession(Optional<Client.ConnectionSession> next) {
-    call.client().session().getAndSet(next).ifPresent(Client.ConnectionSession::end);
+  /** Collects the acknowledgements of a ShareFetch, and applies its changes to the session. */
+  private void updateSession(ShareFetchRequestData request) {
+    List<PartitionId> added = new ArrayList<>();
+    for (var topic : request.topics()) {
+      for (var partition : topic.partitions()) {
+        PartitionId id = new PartitionId(toJavaUuid(topic.topicId()), partition.partitionIndex());
+        added.add(id);
+        for (var batch : partition.acknowledgementBatches()) {
+          addAcks(id, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes());
+        }
+      }
+    }
+    List<PartitionId> forgotten = new ArrayList<>();
+    for (var topic : request.forgottenTopicsData()) {
+      for (int partition : topic.partitions()) {
+        forgotten.add(new PartitionId(toJavaUuid(topic.topicId()), partition));
+      }
+    }
+    if (session != null) {
+      subscribed = session.update(call.client().sessions(), added, forgotten);
+    }
+  }
+
+  private void endSession() {
+    if (session != null) {
+      session.end();
+      session = null;
+    }
   }
 
   /**
@@ -203,7 +210,7 @@ final class ShareFetch {
             && types.stream().allMatch(type -> type >= 0 && type < ACK_TYPES.size());
     if (!isValid) {
       error = Errors.INVALID_REQUEST;
-      replaceSession(Optional.empty());
+      endSession();
     }
     int from = 0;
     for (int to = 1; isValid && to <= types.size(); to++) {
@@ -221,10 +228,10 @@ final class ShareFetch {
     if (error == Errors.SHARE_SESSION_NOT_FOUND && queue != null) {
       acknowledgeWithoutSession(queue);
     }
-    if (error != Errors.NONE || queue == null || session == null) {
+    if (queue == null || session == null) {
+      responses.clear(); // the request has failed as a whole
       return;
     }
-    Set<PartitionId> subscribed = session.partitions;
     // Any broker on this node accepts acks, even if leadership has moved since the fetch.
     ServedQueue localQueue =
         queue.filtered(
@@ -242,7 +249,7 @@ final class ShareFetch {
     unavailable.forEach(id -> responseFor(id).setErrorCode(unavailableError(id).code()));
     acks.keySet()
         .forEach(id -> responseFor(id).setAcknowledgeErrorCode(unavailableError(id).code()));
-    subscribed.removeIf(id -> unavailableError(id) == Errors.UNKNOWN_TOPIC_ID);
+    forgetDeletedTopics(session);
     // Respond early if a partition has moved, or if the client acknowledges records of a partition
     // that it no longer fetches.
     boolean acquires = subscribed.containsAll(acks.keySet());
@@ -272,8 +279,15 @@ final class ShareFetch {
     putOutcome(result, localQueue, wait);
     if (epoch == ShareSession.FINAL_EPOCH
         || subscribed.size() > ServedQueue.MAX_EVENTS_PER_REQUEST) {
-      replaceSession(Optional.empty());
+      endSession();
     }
+  }
+
+  private void forgetDeletedTopics(ShareSession current) {
+    List<PartitionId> deleted =
+        subscribed.stream().filter(id -> unavailableError(id) == Errors.UNKNOWN_TOPIC_ID).toList();
+    deleted.forEach(subscribed::remove);
+    current.forget(deleted);
   }
 
   /**
