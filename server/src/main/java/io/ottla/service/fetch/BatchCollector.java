@@ -9,6 +9,7 @@ import io.ottla.service.fetch.PartitionUnavailable.UnavailableReason;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
+import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.ControlBatch;
 import io.ottla.storage.record.CorruptBatchException;
@@ -175,10 +176,10 @@ final class BatchCollector {
   }
 
   /**
-   * The batches of one read that go into the response. Some clients advance and commit by record
-   * rather than by batch, and would never get past a batch that an abort or a compaction has
-   * emptied. Leading and trailing empty batches are therefore dropped, and a read that has no other
-   * batches yields one {@link ControlBatch}.
+   * The batches of one read that go into the response, which never has a batch without records.
+   * Some clients cannot parse those, and others advance and commit by record, and would never get
+   * past one. Batches that an abort or a compaction has emptied are therefore dropped, and a read
+   * that has no others yields one {@link ControlBatch}.
    *
    * @param recordCount the number of records at or after the fetch offset
    * @param nextOffset the offset after the last batch
@@ -188,23 +189,22 @@ final class BatchCollector {
     static CollectedBatches of(ByteBuffer buffer, long offset) {
       long recordCount = 0;
       long nextOffset = offset;
-      int leadingEmptyBytes = 0;
-      int trailingEmptyBytes = 0;
       RecordBatch lastBatch = null;
+      boolean hasEmptyBatch = false;
       boolean hasZstd = false;
       for (RecordBatch batch : RecordBatches.iterate(buffer)) {
         recordCount += Math.min(batch.recordCount(), batch.nextOffset() - offset);
-        leadingEmptyBytes += recordCount == 0 ? batch.sizeBytes() : 0;
-        trailingEmptyBytes = batch.recordCount() == 0 ? trailingEmptyBytes + batch.sizeBytes() : 0;
         lastBatch = batch;
         nextOffset = batch.nextOffset();
-        hasZstd |= batch.compression() == Compression.ZSTD;
+        hasEmptyBatch |= batch.recordCount() == 0;
+        hasZstd |= batch.recordCount() > 0 && batch.compression() == Compression.ZSTD;
       }
-      ByteBuffer bytes =
-          recordCount == 0 && lastBatch != null
-              ? ControlBatch.replacing(lastBatch)
-              : buffer.slice(
-                  leadingEmptyBytes, buffer.limit() - leadingEmptyBytes - trailingEmptyBytes);
+      ByteBuffer bytes = buffer;
+      if (recordCount == 0 && lastBatch != null) {
+        bytes = ControlBatch.replacing(lastBatch);
+      } else if (hasEmptyBatch) {
+        bytes = BatchPatch.removeEmpty(buffer);
+      }
       return new CollectedBatches(bytes, recordCount, nextOffset, hasZstd);
     }
 

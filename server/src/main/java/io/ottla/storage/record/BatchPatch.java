@@ -98,4 +98,22 @@ public final class BatchPatch {
     }
     return out.slice(0, position);
   }
+
+  /**
+   * Returns the batches that have records, which leaves gaps between their offsets. Works in place
+   * unless the buffer is read-only.
+   */
+  public static ByteBuffer removeEmpty(ByteBuffer batches) {
+    ByteBuffer out =
+        batches.isReadOnly() ? ByteBuffer.allocate(batches.remaining()) : batches.slice();
+    int position = 0;
+    for (RecordBatch batch : RecordBatches.iterate(batches)) {
+      if (batch.recordCount() > 0) {
+        int sizeBytes = batch.sizeBytes();
+        out.put(position, batch.bytes(), 0, sizeBytes);
+        position += sizeBytes;
+      }
+    }
+    return out.slice(0, position);
+  }
 }

@@ -30,7 +30,7 @@ final class InMemoryRequests {
     ByteBuffer responses = exchange(server, cluster, password, version, body);
     assertThat(responses.remaining()).as("response to %s with %s", key, password).isPositive();
     responses.position(responses.position() + 8 + key.responseHeaderVersion((short) version));
-    return AbstractResponse.parseResponse(key, new ByteBufferAccessor(responses), (short) version);
+    return KafkaSocket.parse(key, (short) version, responses);
   }
 
   /** Like {@link #send}, but returns the bytes of the response, which may be none. */

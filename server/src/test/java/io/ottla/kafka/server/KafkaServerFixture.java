@@ -15,8 +15,6 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -24,10 +22,6 @@ import org.apache.kafka.common.requests.AbstractResponse;
 /** A Kafka server that runs test-supplied handlers without a cluster. */
 final class KafkaServerFixture implements AutoCloseable {
   static final String HTTP_URL = "http://127.0.0.1:8080";
-
-  /** The APIs that every {@link ApiTable} adds implicitly. */
-  private static final Set<ApiKeys> BUILT_IN_APIS =
-      Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
   final MemoryPool memory = new MemoryPool(64 << 20);
 
@@ -70,7 +64,7 @@ final class KafkaServerFixture implements AutoCloseable {
    */
   static List<Api<?>> stubApis() {
     return TestKafkaServers.allApis().stream()
-        .filter(api -> !BUILT_IN_APIS.contains(api.key()))
+        .filter(api -> !TestKafkaServers.BUILT_IN_APIS.contains(api.key()))
         .<Api<?>>map(KafkaServerFixture::withEmptyResponses)
         .toList();
   }

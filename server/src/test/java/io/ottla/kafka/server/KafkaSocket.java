@@ -2,6 +2,7 @@ package io.ottla.kafka.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.kafka.wire.ResponseShapes;
 import io.ottla.testkit.HangTimeout;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -68,9 +69,14 @@ final class KafkaSocket implements AutoCloseable {
     ApiKeys key = ApiKeys.forId(ByteBuffer.wrap(frame).getShort(4));
     short version = ByteBuffer.wrap(frame).getShort(6);
     int headerBytes = Integer.BYTES + key.responseHeaderVersion(version);
-    return exchange(frame)
-        .map(bytes -> new ByteBufferAccessor(bytes.position(headerBytes)))
-        .map(input -> AbstractResponse.parseResponse(key, input, version));
+    return exchange(frame).map(bytes -> parse(key, version, bytes.position(headerBytes)));
+  }
+
+  /** Parses the body of a response, and checks its shape. */
+  static AbstractResponse parse(ApiKeys key, short version, ByteBuffer body) {
+    var response = AbstractResponse.parseResponse(key, new ByteBufferAccessor(body), version);
+    ResponseShapes.check(response.data());
+    return response;
   }
 
   /** Returns the response without its size prefix, or empty if the connection is closed. */

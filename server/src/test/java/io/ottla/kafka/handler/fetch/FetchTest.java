@@ -15,6 +15,7 @@ import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.IsolationLevel;
@@ -49,6 +51,7 @@ class FetchTest {
 
   @TempDir private static Path directory;
   private static SingleBrokerFixture broker;
+  private static String address;
   private final Fetch fetch = new Fetch(new ReadBufferPool(32, 64));
 
   @BeforeAll
@@ -59,6 +62,7 @@ class FetchTest {
         new BrokerSettings(
             TestReplicationSettings.create(), 100, 50, never, never, interval, never);
     broker = new SingleBrokerFixture(directory, _ -> frequentCompaction);
+    address = broker.listen();
   }
 
   @AfterAll
@@ -281,11 +285,7 @@ class FetchTest {
   @Test
   void abortedRecordsAtEndOfPartitionYieldControlRecord() throws Exception {
     Topic topic = broker.createTopic("aborted", 1);
-    Map<String, Object> settings =
-        KafkaClients.config(broker.listen(), Map.of("transactional.id", "aborted"));
-    try (var producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
-      producer.initTransactions();
+    try (var producer = transactionalProducer("aborted")) {
       producer.beginTransaction();
       producer.send(new ProducerRecord<>("aborted", "a")).get();
       producer.send(new ProducerRecord<>("aborted", "b")).get();
@@ -301,6 +301,73 @@ class FetchTest {
     assertThat(batch.recordCount()).as("records in the first batch").isOne();
     assertThat(batch.isControl()).isTrue();
     assertThat(baseOffsets(data)).containsExactly(1L);
+  }
+
+  /**
+   * kafka-go crashes on two consecutive batches without records. This sends its requests, and like
+   * it advances only by the batches that it receives.
+   */
+  @Test
+  void kafkaGoReadsCommittedRecordsAroundAbortedOnes() throws Exception {
+    Topic topic = broker.createTopic("mixed", 1);
+    var random = new Random(Seeds.current());
+    List<Long> committed = new ArrayList<>();
+    long endOffset = 0;
+    try (var producer = transactionalProducer("mixed")) {
+      for (int transaction = 0; transaction < 7; transaction++) {
+        boolean commits = transaction % 2 == 1;
+        producer.beginTransaction();
+        for (int batches = 2 + random.nextInt(2); batches > 0; batches--) {
+          var record = new ProducerRecord<String, String>("mixed", "v".repeat(random.nextInt(200)));
+          endOffset = producer.send(record).get().offset() + 1;
+          if (commits) {
+            committed.add(endOffset - 1);
+          }
+        }
+        if (commits) {
+          producer.commitTransaction();
+        } else {
+          producer.abortTransaction();
+        }
+      }
+    }
+
+    for (int maxBytes = 1; maxBytes < 1 << 20; maxBytes += 1 + random.nextInt(maxBytes)) {
+      assertThat(readAsKafkaGo(topic, endOffset, maxBytes))
+          .as("with responses of %d bytes", maxBytes)
+          .isEqualTo(committed);
+    }
+  }
+
+  /** Returns the offsets of the batches below an end offset, except for control batches. */
+  private List<Long> readAsKafkaGo(Topic topic, long endOffset, int maxBytes)
+      throws InterruptedException {
+    List<Long> offsets = new ArrayList<>();
+    long offset = 0;
+    while (offset < endOffset) {
+      FetchRequestData request =
+          request(LONG_WAIT_MS, 1, topic, partition(0, offset).setPartitionMaxBytes(maxBytes))
+              .setMaxBytes(maxBytes)
+              .setIsolationLevel(IsolationLevel.READ_COMMITTED.id());
+      Response.Ready reply = awaitReply(10, request, topic);
+      var response = roundTrip(10, SingleBrokerFixture.body(reply, FetchResponseData.class));
+      reply.onComplete().run();
+      assertThat(baseOffsets(firstPartition(response))).as("at offset %d", offset).isNotEmpty();
+      for (RecordBatch batch : RecordBatches.iterate(ClientRecords.of(firstPartition(response)))) {
+        if (!batch.isControl()) {
+          offsets.add(batch.baseOffset());
+        }
+        offset = batch.nextOffset();
+      }
+    }
+    return offsets;
+  }
+
+  private static KafkaProducer<String, String> transactionalProducer(String id) {
+    Map<String, Object> settings = KafkaClients.config(address, Map.of("transactional.id", id));
+    var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    producer.initTransactions();
+    return producer;
   }
 
   @Test
@@ -337,12 +404,16 @@ class FetchTest {
   /** Sends the request to the leader of partition 0 and waits for the response. */
   private FetchResponseData fetchFromLeader(int version, FetchRequestData request, Topic topic)
       throws InterruptedException {
+    return SingleBrokerFixture.body(awaitReply(version, request, topic), FetchResponseData.class);
+  }
+
+  private Response.Ready awaitReply(int version, FetchRequestData request, Topic topic)
+      throws InterruptedException {
     Call<FetchRequestData> call =
         broker.call(version, request, broker.awaitLeader(topic, 0).brokerId());
     Response reply = fetch.handle(call);
-    return SingleBrokerFixture.body(
-        reply instanceof Response.Pending pending ? pending.response().await() : reply,
-        FetchResponseData.class);
+    return (Response.Ready)
+        (reply instanceof Response.Pending pending ? pending.response().await() : reply);
   }
 
   private static PartitionData firstPartition(FetchResponseData response) {

@@ -15,6 +15,7 @@ import io.ottla.kafka.request.Response;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.kafka.server.TestKafkaServers;
+import io.ottla.kafka.wire.ResponseShapes;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -187,7 +188,9 @@ public final class SingleBrokerFixture implements AutoCloseable {
 
   /** Returns the body of a response, which must be {@link Response.Ready}. */
   public static <T extends ApiMessage> T body(Response response, Class<T> type) {
-    return type.cast(((Response.Ready) response).body().data());
+    T body = type.cast(((Response.Ready) response).body().data());
+    ResponseShapes.check(body);
+    return body;
   }
 
   private static <T> T unwrap(ServiceResult<T> result) {
