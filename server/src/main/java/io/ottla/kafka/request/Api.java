@@ -15,14 +15,17 @@ import org.apache.kafka.common.protocol.ApiMessage;
  */
 public record Api<T extends ApiMessage>(
     ApiKeys key, short minVersion, short maxVersion, int maxFrameBytes, Handler<T> handler) {
-  /** Size limit in bytes for requests without records or group metadata. */
+  /** Size limit in bytes for requests that change state, without records or group metadata. */
   public static final int SMALL_REQUEST_BYTES = 1 << 20;
 
   /** Size limit in bytes for requests with group metadata or many topics. */
   public static final int MEDIUM_REQUEST_BYTES = 4 << 20;
 
-  /** Size limit in bytes for requests with records. */
-  public static final int LARGE_REQUEST_BYTES = 16 << 20;
+  /**
+   * Size limit in bytes for requests that have records, or only read. It is Kafka's default {@code
+   * socket.request.max.bytes}. Except for Produce, a request must also fit into the request pool.
+   */
+  public static final int LARGE_REQUEST_BYTES = 100 << 20;
 
   private static final int MAX_CONCURRENT_LISTINGS = 4;
   private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(30);
@@ -44,7 +47,7 @@ public record Api<T extends ApiMessage>(
   }
 
   /**
-   * Defines a read-only API with the {@link #SMALL_REQUEST_BYTES} size limit. A paused or
+   * Defines a read-only API with the {@link #LARGE_REQUEST_BYTES} size limit. A paused or
    * partitioned leader could return stale data, so leadership is confirmed before the handler runs.
    * If that fails, the connection is closed.
    */
@@ -54,7 +57,7 @@ public record Api<T extends ApiMessage>(
         key,
         minVersion,
         maxVersion,
-        SMALL_REQUEST_BYTES,
+        LARGE_REQUEST_BYTES,
         call ->
             call.broker().cluster().confirmLeaders(Duration.ZERO)
                 ? handler.handle(call)

@@ -15,8 +15,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +34,21 @@ final class ConnectionQuotas implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionQuotas.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
   private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
-  private static final int MAX_WARNED_SUBNETS = 1_000;
+  private static final int MAX_RECENT_WARNINGS = 1_000;
+
+  /**
+   * The errors that clients get at limits which Kafka does not have, or sets higher. Some clients
+   * retry them without a report, so the server logs them. They can have other causes too.
+   */
+  private static final Set<Errors> LIMIT_ERRORS =
+      Set.of(
+          Errors.GROUP_MAX_SIZE_REACHED,
+          Errors.INCONSISTENT_GROUP_PROTOCOL,
+          Errors.INVALID_GROUP_ID,
+          Errors.INVALID_PARTITIONS,
+          Errors.INVALID_REGULAR_EXPRESSION,
+          Errors.INVALID_REQUEST,
+          Errors.MESSAGE_TOO_LARGE);
 
   /** The unauthenticated connections above which a subnet's further ones do not wait for a slot. */
   private static final int MAX_UNAUTHENTICATED_TO_WAIT = 8;
@@ -52,14 +69,17 @@ final class ConnectionQuotas implements AutoCloseable {
    */
   private volatile Set<ClientSubnet> floodingSubnets = Set.of();
 
-  /** Time of the last warning per subnet, evicted in insertion order. Guarded by itself. */
-  private final Map<ClientSubnet, Long> lastWarningNanos =
+  /** A warning that is logged at most once per minute. */
+  private record Warning(ClientSubnet subnet, String kind) {}
+
+  /** When each warning was last logged, evicted in insertion order. Guarded by itself. */
+  private final Map<Warning, Long> lastWarningNanos =
       new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<ClientSubnet, Long> eldest) {
-          return size() > MAX_WARNED_SUBNETS;
+        protected boolean removeEldestEntry(Map.Entry<Warning, Long> eldest) {
+          return size() > MAX_RECENT_WARNINGS;
         }
       };
 
@@ -136,27 +156,58 @@ final class ConnectionQuotas implements AutoCloseable {
 
   /** Logs why a connection is being closed, at most once per minute for each client subnet. */
   void warnClosed(InetSocketAddress client, String reason) {
+    if (isWarningDue(client, "closed")) {
+      LOG.warn(
+          "closed Kafka connection: client={} reason={}",
+          client.getAddress().getHostAddress(),
+          reason);
+    }
+  }
+
+  /** Logs the error of a response if a limit may have caused it. */
+  void warnIfLimited(InetSocketAddress client, ApiKeys api, Errors error) {
+    if (LIMIT_ERRORS.contains(error) && isWarningDue(client, error.name())) {
+      LOG.warn(
+          "rejected Kafka request: client={} api={} error={}",
+          client.getAddress().getHostAddress(),
+          api.name,
+          error.name());
+    }
+  }
+
+  /** Logs that the client must retry some batches of a large Produce request. */
+  void warnLateBatches(InetSocketAddress client, int count) {
+    if (isWarningDue(client, "late")) {
+      LOG.warn(
+          "skipped batches of a Produce request after half of its timeout: client={} batches={}",
+          client.getAddress().getHostAddress(),
+          count);
+    }
+  }
+
+  private boolean isWarningDue(InetSocketAddress client, String kind) {
+    var warning = new Warning(ClientSubnet.of(client.getAddress()), kind);
     long now = System.nanoTime();
     synchronized (lastWarningNanos) {
-      Long last = lastWarningNanos.get(ClientSubnet.of(client.getAddress()));
+      Long last = lastWarningNanos.get(warning);
       if (last != null && now - last < WARNING_INTERVAL_NANOS) {
-        return;
+        return false;
       }
-      lastWarningNanos.put(ClientSubnet.of(client.getAddress()), now);
+      lastWarningNanos.put(warning, now);
+      return true;
     }
-    LOG.warn(
-        "closed Kafka connection: client={} reason={}",
-        client.getAddress().getHostAddress(),
-        reason);
   }
 
   /** Closes the connections that have timed out. Returns the delay until the next check. */
   Duration checkConnections() {
     floodingSubnets = findFloodingSubnets();
     for (KafkaConnection connection : connections) {
-      if (hasTimedOut(connection)) {
-        LOG.debug(
-            "closed connection after timeout: client={}", connection.transport().remoteAddress());
+      Optional<String> timeout = findTimeout(connection);
+      if (timeout.isPresent()) {
+        warnClosed(connection.transport().remoteAddress(), timeout.get());
+        connection.close();
+      } else if (connection.idleTime().compareTo(limits.idleTimeout()) > 0) {
+        LOG.debug("closed idle connection: client={}", connection.transport().remoteAddress());
         connection.close();
       } else if (!connection.authenticator().isStillValid()) {
         LOG.info(
@@ -179,13 +230,20 @@ final class ConnectionQuotas implements AutoCloseable {
     return Set.copyOf(counts.keySet());
   }
 
-  private boolean hasTimedOut(KafkaConnection connection) {
+  /** Returns what the client has failed to do in time. */
+  private Optional<String> findTimeout(KafkaConnection connection) {
     ConnectionTimers timers = connection.timers();
-    return (!connection.authenticator().isAuthenticated()
-            && connection.age().compareTo(AUTHENTICATION_TIMEOUT) > 0)
-        || connection.idleTime().compareTo(limits.idleTimeout()) > 0
-        || timers.requestReadTime().compareTo(limits.readTimeout()) > 0
-        || timers.chunkWriteTime().compareTo(limits.writeTimeout()) > 0;
+    Duration unauthenticatedTime =
+        connection.authenticator().isAuthenticated() ? Duration.ZERO : connection.age();
+    return ifExceeded(unauthenticatedTime, AUTHENTICATION_TIMEOUT, "authenticate")
+        .or(() -> ifExceeded(timers.requestReadTime(), limits.readTimeout(), "send a request"))
+        .or(() -> ifExceeded(timers.chunkWriteTime(), limits.writeTimeout(), "read a response"));
+  }
+
+  private static Optional<String> ifExceeded(Duration time, Duration limit, String action) {
+    return time.compareTo(limit) > 0
+        ? Optional.of("it took more than %d s to %s".formatted(limit.toSeconds(), action))
+        : Optional.empty();
   }
 
   @Override

@@ -4,6 +4,8 @@ import io.ottla.cluster.api.KafkaEndpoints;
 import io.ottla.cluster.api.SafeMode;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
+import io.ottla.kafka.request.Client;
+import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.BudgetExceededException;
@@ -12,6 +14,7 @@ import io.ottla.kafka.wire.ErrorResponses;
 import io.ottla.kafka.wire.FrameHeader;
 import io.ottla.kafka.wire.FrameReader;
 import io.ottla.kafka.wire.InvalidFrameException;
+import io.ottla.kafka.wire.ProduceReader;
 import io.ottla.kafka.wire.RequestFrame;
 import io.ottla.kafka.wire.RequestInput;
 import io.ottla.kafka.wire.ResponseBuffer;
@@ -27,6 +30,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -165,7 +169,7 @@ final class KafkaConnection implements EvictableClient {
     } finally {
       pending.endWait();
       close();
-      // A share fetch that is still running may acquire records, which the session must release.
+      // A share fetch that is still running may acquire records, which its session must release.
       pending.close(authenticator::endSessions);
       resources.close();
     }
@@ -272,7 +276,7 @@ final class KafkaConnection implements EvictableClient {
       if (api.key() != ApiKeys.FETCH) {
         pending.endWait();
       }
-      if (api.key() == ApiKeys.PRODUCE) {
+      if (api.key() == ApiKeys.PRODUCE && frame.parts() == null) {
         pending.awaitCapacity(frame.sizeBytes());
       } else {
         pending.awaitEmpty();
@@ -336,6 +340,28 @@ final class KafkaConnection implements EvictableClient {
       // Kafka has no such error, and clients retry with a backoff after a disconnect.
       return new Response.Close(SafeMode.MESSAGE);
     }
+    ProduceReader parts = request.frame.parts();
+    return parts == null ? parseAndHandle(api, request) : handleInParts(api, request, parts);
+  }
+
+  /** Leaves authorization to the handler, which checks each topic. */
+  private Response handleInParts(Api<?> api, ReceivedRequest request, ProduceReader parts)
+      throws IOException, InterruptedException {
+    @SuppressWarnings("unchecked") // only Produce requests have parts
+    var handler = (Handler<ProduceRequestData>) api.handler();
+    Client client = authenticator.client(parts.readHead());
+    Handler<ProduceRequestData> audited = call -> request.audit.call(() -> handler.handle(call));
+    Response response =
+        new ProduceInParts(audited, request.header.version(), broker, client).handle(parts);
+    if (parts.lateBatchCount() > 0) {
+      context.connectionQuotas().warnLateBatches(transport.remoteAddress(), parts.lateBatchCount());
+    }
+    return response;
+  }
+
+  private <T extends ApiMessage> Response parseAndHandle(Api<T> api, ReceivedRequest request)
+      throws IOException, InterruptedException {
+    FrameHeader header = request.header;
     String clientId;
     T body = newRequest(api);
     try {
@@ -479,6 +505,7 @@ final class KafkaConnection implements EvictableClient {
       metrics().sentBytes().add(response.sizeBytes());
       if (error != Errors.NONE) {
         metrics().recordError(error.name());
+        context.connectionQuotas().warnIfLimited(transport.remoteAddress(), api.key(), error);
       }
       var _ =
           authenticator

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,14 +18,15 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>The declared size is untrusted. The whole size is reserved once the first 4 KiB have arrived,
- * so that a request never holds memory while it waits for more to receive the rest.
+ * so that a request never holds memory while it waits for more to receive the rest. A large Produce
+ * request is instead left to a {@link ProduceReader}.
  */
 public final class FrameReader {
   /** Minimum request size: API key, version and correlation id. */
   private static final int MIN_FRAME_BYTES = 8;
 
   /** Exceeds the limit of every API. A larger size prefix indicates a different protocol. */
-  private static final int MAX_FRAME_BYTES = 64 << 20;
+  private static final int MAX_FRAME_BYTES = 128 << 20;
 
   /**
    * Size of the buffer that an idle connection retains. Most requests with at most one small record
@@ -87,27 +89,24 @@ public final class FrameReader {
    */
   public @Nullable RequestFrame next(SizeLimit limit) throws IOException {
     timers.onIdle();
-    try {
-      if (!fill(1)) {
-        return null;
-      }
-      timers.onRequestStart();
-      fillOrThrow(Integer.BYTES);
-      int size = readAhead.getInt(readAhead.position());
-      if (size < MIN_FRAME_BYTES || size > MAX_FRAME_BYTES) {
-        throw wrongProtocol(size);
-      }
-      fillOrThrow(Integer.BYTES + Short.BYTES);
-      short apiKey = readAhead.getShort(readAhead.position() + Integer.BYTES);
-      int maxBytes = limit.maxBytes(apiKey);
-      if (size > maxBytes) {
-        throw tooLarge(apiKey, size, maxBytes);
-      }
-      readAhead.position(readAhead.position() + Integer.BYTES);
-      return readBody(size);
-    } finally {
-      timers.onRequestEnd();
+    if (!fill(1)) {
+      return null;
     }
+    timers.onRequestStart();
+    fillOrThrow(Integer.BYTES);
+    int size = readAhead.getInt();
+    if (size < MIN_FRAME_BYTES || size > MAX_FRAME_BYTES) {
+      throw wrongProtocol(size);
+    }
+    fillOrThrow(Short.BYTES);
+    short apiKey = readAhead.getShort(readAhead.position());
+    int maxBytes = limit.maxBytes(apiKey);
+    if (size > maxBytes) {
+      throw tooLarge(apiKey, size, maxBytes);
+    }
+    return apiKey == ApiKeys.PRODUCE.id && size > ProduceReader.PART_BYTES
+        ? beginParts(size)
+        : readBody(size);
   }
 
   /**
@@ -118,37 +117,58 @@ public final class FrameReader {
    */
   public @Nullable RequestFrame nextSaslToken(int maxBytes) throws IOException {
     timers.onIdle();
-    try {
-      if (!fill(1)) {
-        return null;
-      }
-      timers.onRequestStart();
-      fillOrThrow(Integer.BYTES);
-      int size = readAhead.getInt();
-      if (size < 0 || size > maxBytes) {
-        throw new InvalidFrameException("invalid SASL token size: " + size + " bytes");
-      }
-      return readBody(size);
-    } finally {
-      timers.onRequestEnd();
+    if (!fill(1)) {
+      return null;
     }
+    timers.onRequestStart();
+    fillOrThrow(Integer.BYTES);
+    int size = readAhead.getInt();
+    if (size < 0 || size > maxBytes) {
+      throw new InvalidFrameException("invalid SASL token size: " + size + " bytes");
+    }
+    return readBody(size);
   }
 
-  private RequestFrame readBody(int size) throws IOException {
+  /** Reads the first 4 KiB of a frame, and returns them with the position at their end. */
+  private ByteBuffer readBeginning(int size) throws IOException {
     ByteBuffer body = ByteBuffer.allocate(Math.min(size, INITIAL_BUFFER_BYTES));
     int bufferedBytes = Math.min(readAhead.remaining(), size);
     body.put(readAhead.slice(readAhead.position(), bufferedBytes));
     readAhead.position(readAhead.position() + bufferedBytes);
     readFully(body);
+    timers.onReadPause();
+    return body;
+  }
 
+  private RequestFrame beginParts(int size) throws IOException {
+    ByteBuffer beginning = readBeginning(size).flip();
+    RequestBudget budget = budgets.get();
+    budget.admit(beginning.capacity() + FrameInput.BUFFER_BYTES);
+    var input = new FrameInput(beginning, size, this::readChunk);
+    var parts = new ProduceReader(input, budget, budgets, System::nanoTime);
+    return new RequestFrame(beginning, Integer.BYTES + size, budget, parts);
+  }
+
+  /** The time between chunks counts towards the request's, but not as a stall of the client. */
+  private void readChunk(ByteBuffer target, boolean isLast) throws IOException {
+    readFully(target);
+    if (isLast) {
+      timers.onRequestEnd();
+    } else {
+      timers.onReadPause();
+    }
+  }
+
+  private RequestFrame readBody(int size) throws IOException {
+    ByteBuffer body = readBeginning(size);
     RequestBudget budget = budgets.get();
     try {
-      timers.onReadPause();
       budget.admit(size);
       if (size > body.capacity()) {
         body = ByteBuffer.allocate(size).put(body.flip());
         readFully(body);
       }
+      timers.onRequestEnd();
       return new RequestFrame(body.flip(), budget);
     } catch (IOException | RuntimeException e) {
       budget.close();

@@ -1,10 +1,13 @@
 package io.ottla.kafka.wire;
 
 import java.nio.ByteBuffer;
+import java.util.OptionalInt;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
+import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordsSend;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +16,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Records {
   private Records() {}
+
+  /** Records of a request that were discarded while they were received. */
+  private record Skipped(int sizeInBytes) implements BaseRecords {
+    @Override
+    public RecordsSend<? extends BaseRecords> toSend() {
+      throw new IllegalStateException("skipped records cannot be sent");
+    }
+  }
 
   /**
    * Returns the records to append to a partition. The buffer is a slice of the request frame, which
@@ -23,6 +34,21 @@ public final class Records {
    */
   public static @Nullable ByteBuffer of(PartitionProduceData partition) {
     return partition.records() instanceof MemoryRecords records ? records.buffer().slice() : null;
+  }
+
+  /** Returns the size of a partition's records if {@link ProduceReader} has discarded them. */
+  public static OptionalInt skippedBytes(PartitionProduceData partition) {
+    return partition.records() instanceof Skipped(int sizeBytes)
+        ? OptionalInt.of(sizeBytes)
+        : OptionalInt.empty();
+  }
+
+  static void putSkipped(int sizeBytes, PartitionProduceData partition) {
+    partition.setRecords(new Skipped(sizeBytes));
+  }
+
+  static void put(ByteBuffer batch, PartitionProduceData partition) {
+    partition.setRecords(MemoryRecords.readableRecords(batch.slice()));
   }
 
   /**

@@ -21,6 +21,12 @@ public final class RequestBudget implements AutoCloseable {
   /** The most elements in all arrays of a request. */
   public static final int MAX_REQUEST_ELEMENTS = 100_000;
 
+  /**
+   * Estimated heap size of an element of a request, together with the objects that its handler and
+   * its response need for it.
+   */
+  private static final int REQUEST_ELEMENT_BYTES = 512;
+
   /** Estimated heap size of an element of a response, such as a partition with its replicas. */
   private static final int RESPONSE_ELEMENT_BYTES = 256;
 
@@ -67,16 +73,28 @@ public final class RequestBudget implements AutoCloseable {
     return new RequestBudget(pool, pool.shareOf(Claimant.UNRESTRICTED), System::nanoTime);
   }
 
-  /** Reserves the memory for the request's frame. */
-  void admit(int frameBytes) {
-    if (allowance.tryReserve(frameBytes)) {
-      allowanceBytes += frameBytes;
-    } else if (share.admit(frameBytes, ADMISSION_TIMEOUT)) {
-      sharedBytes += frameBytes;
-    } else {
-      throw lacksMemory(frameBytes);
+  /** Reserves the memory for bytes that are about to be received. */
+  void admit(int bytes) {
+    if (!admit(bytes, ADMISSION_TIMEOUT)) {
+      throw lacksMemory(bytes);
     }
-    usedBytes += frameBytes;
+  }
+
+  /** Like {@link #admit}, but returns false instead of blocking. */
+  boolean tryAdmit(int bytes) {
+    return admit(bytes, Duration.ZERO);
+  }
+
+  private boolean admit(int bytes, Duration timeout) {
+    if (allowance.tryReserve(bytes)) {
+      allowanceBytes += bytes;
+    } else if (share.admit(bytes, timeout)) {
+      sharedBytes += bytes;
+    } else {
+      return false;
+    }
+    usedBytes += bytes;
+    return true;
   }
 
   /** Reserves memory for what the caller is about to allocate. */
@@ -118,13 +136,14 @@ public final class RequestBudget implements AutoCloseable {
         "not enough memory for a request that needs " + (usedBytes + bytes) + " bytes");
   }
 
-  /** Counts elements of the request towards {@link #MAX_REQUEST_ELEMENTS}. */
-  void countRequestElements(int count) {
+  /** Reserves memory for elements of the request, up to {@link #MAX_REQUEST_ELEMENTS}. */
+  void reserveRequestElements(int count) {
     requestElements += count;
     if (requestElements > MAX_REQUEST_ELEMENTS) {
       throw new BudgetExceededException(
           "the request has more than " + MAX_REQUEST_ELEMENTS + " elements");
     }
+    reserve((long) count * REQUEST_ELEMENT_BYTES);
   }
 
   /** Returns the number of elements in all arrays of the request that have been parsed. */

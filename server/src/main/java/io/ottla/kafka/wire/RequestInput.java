@@ -15,12 +15,6 @@ import org.apache.kafka.common.protocol.types.RawTaggedField;
  * fields.
  */
 public final class RequestInput implements Readable {
-  /**
-   * Estimated heap size of an element of a request, together with the objects that its handler and
-   * its response need for it.
-   */
-  private static final int HANDLED_ELEMENT_BYTES = 512;
-
   /** Estimated heap size of an element that is only parsed, such as a name or a number. */
   private static final int PLAIN_ELEMENT_BYTES = 64;
 
@@ -63,9 +57,10 @@ public final class RequestInput implements Readable {
 
   private void reserveElements(int count) {
     if (isHandled) {
-      budget.countRequestElements(count);
+      budget.reserveRequestElements(count);
+    } else {
+      budget.reserve((long) count * PLAIN_ELEMENT_BYTES);
     }
-    budget.reserve((long) count * (isHandled ? HANDLED_ELEMENT_BYTES : PLAIN_ELEMENT_BYTES));
   }
 
   /** Ignores a length that the parser is about to reject. */

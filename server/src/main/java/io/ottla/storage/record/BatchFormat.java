@@ -41,7 +41,7 @@ public final class BatchFormat {
   public static final int LAST_OFFSET_DELTA = 23;
   static final int BASE_TIMESTAMP = 27;
   public static final int MAX_TIMESTAMP = 35;
-  static final int PRODUCER_ID = 43;
+  public static final int PRODUCER_ID = 43;
   static final int PRODUCER_EPOCH = 51;
   static final int BASE_SEQUENCE = 53;
   static final int RECORD_COUNT = 57;

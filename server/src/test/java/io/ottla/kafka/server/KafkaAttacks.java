@@ -38,6 +38,12 @@ public final class KafkaAttacks {
   private static final String SHARE_GROUP = TOPIC + "-queue";
   private static final String ADMINS_SHARE_GROUP = TOPIC + "-admins-queue";
 
+  /**
+   * Enough for a Produce request to be read in parts. The attacks' many connections exhaust an
+   * owner's request memory with this size as they would with a larger one.
+   */
+  private static final int MAX_ATTACK_BYTES = 5 << 20;
+
   private static final int UNAUTHENTICATED_BYTES = 64 * 1024;
   private static final int PIPELINED_REQUESTS = 100;
 
@@ -269,11 +275,12 @@ public final class KafkaAttacks {
       var _ = socket.call(1, samples(key, SHARE_GROUP, -1).joinShareGroup());
       var _ = socket.call(1, samples(key, SHARE_GROUP, -1).joinShareGroup().setMemberEpoch(-1));
       ApiCase sample = sample(key, ((InitProducerIdResponseData) producer).producerId());
-      var requests = new HostileRequests(sample, topicId, apiOf(key).maxFrameBytes());
+      int maxBytes = Math.min(apiOf(key).maxFrameBytes(), MAX_ATTACK_BYTES);
+      var requests = new HostileRequests(sample, topicId, maxBytes);
       if (key == ApiKeys.PRODUCE) {
         var records = KafkaResourcesTest.publish(TOPIC, 900_000);
         var partitions = records.topicData().iterator().next();
-        partitions.setPartitionData(Collections.nCopies(18, partitions.partitionData().getFirst()));
+        partitions.setPartitionData(Collections.nCopies(40, partitions.partitionData().getFirst()));
         requests.largest().add(KafkaSocket.frame(sample.version(), records));
       }
       return requests;

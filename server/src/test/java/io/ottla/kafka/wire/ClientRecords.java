@@ -18,7 +18,12 @@ public final class ClientRecords {
 
   /** Sets the records of a partition in a Produce request. */
   public static void put(ByteBuffer batch, PartitionProduceData partition) {
-    partition.setRecords(MemoryRecords.readableRecords(batch.slice()));
+    Records.put(batch, partition);
+  }
+
+  /** Marks the records of a partition in a Produce request as skipped by the server. */
+  public static void putSkipped(int sizeBytes, PartitionProduceData partition) {
+    Records.putSkipped(sizeBytes, partition);
   }
 
   /** Returns the size of a partition's records in a Fetch response. */

@@ -63,8 +63,8 @@ final class ProduceResponses {
   /** The partitions whose batches are queued, in batch order. */
   private final List<QueuedPartition> queued = new ArrayList<>();
 
-  /** The partitions that were rejected because this broker was not their leader. */
-  private final List<PartitionName> notLeaderPartitions = new ArrayList<>();
+  /** The partitions that were rejected with a retriable error before they were queued. */
+  private final List<PartitionName> retriedPartitions = new ArrayList<>();
 
   private List<PartitionProduceResponse> partitionResponses = new ArrayList<>();
   private int recordErrorCount;
@@ -101,7 +101,7 @@ final class ProduceResponses {
   void addRejected(PartitionName name, ProduceValidation.Rejected rejection) {
     PartitionProduceResponse response = addPartition(name.partition());
     if (rejection.dataGroup().isPresent()) {
-      notLeaderPartitions.add(name);
+      retriedPartitions.add(name);
     }
     setError(response, rejection.error(), rejection.detail());
     response.setRecordErrors(
@@ -133,7 +133,7 @@ final class ProduceResponses {
 
   /** Fills in the append results. Both lists are in the order in which the batches were queued. */
   void complete(List<Batch> batches, List<CommandResult> results) {
-    notLeaderPartitions.forEach(rejectedBatches::onRejected);
+    retriedPartitions.forEach(rejectedBatches::onRejected);
     for (int i = 0; i < results.size(); i++) {
       Batch batch = batches.get(i);
       PartitionProduceResponse response = queued.get(i).response();

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -115,6 +116,14 @@ final class ProduceValidator {
           List.of(),
           Optional.of(dataGroup));
     }
+    OptionalInt skippedBytes = Records.skippedBytes(partition);
+    if (skippedBytes.isPresent()) {
+      return skippedBytes.getAsInt() > RecordBatch.MAX_BYTES
+          ? new ProduceValidation.Rejected(
+              Errors.MESSAGE_TOO_LARGE,
+              "the batch of %d bytes is too large".formatted(skippedBytes.getAsInt()))
+          : notAppended("the request took more than half of its timeout", dataGroup);
+    }
     ByteBuffer bytes = Records.of(partition);
     return switch (appendService.validate(
         broker.cluster(), topic, bytes, version >= ZSTD_VERSION, schemaBudget)) {
@@ -125,9 +134,7 @@ final class ProduceValidator {
       case BatchValidationResult.Rewritten(ByteBuffer rewritten, var valid) ->
           call.budget().tryReserve(rewritten.remaining())
               ? admit(new Batch(topic, index, rewritten, valid), dataGroup)
-              : new ProduceValidation.Rejected(
-                  Errors.NOT_ENOUGH_REPLICAS,
-                  "the broker is short of memory; nothing was appended");
+              : notAppended("the broker is short of memory", dataGroup);
       case BatchValidationResult.Invalid(
               Reason reason,
               List<Integer> recordIndexes,
@@ -138,6 +145,15 @@ final class ProduceValidator {
               recordIndexes,
               Optional.of(dataGroup).filter(_ -> reason == Reason.SCHEMAS_UNAVAILABLE));
     };
+  }
+
+  /** Returns an error after which clients retry the batch, and know that it was not stored. */
+  private static ProduceValidation notAppended(String reason, int dataGroup) {
+    return new ProduceValidation.Rejected(
+        Errors.NOT_ENOUGH_REPLICAS,
+        reason + "; the batch was not appended",
+        List.of(),
+        Optional.of(dataGroup));
   }
 
   /** Admits a valid batch, unless the request as a whole would have too many due times. */
@@ -159,17 +175,16 @@ final class ProduceValidator {
   private ProduceValidation attachTransaction(Batch batch, int dataGroup) {
     String transactionalId = call.body().transactionalId();
     RecordBatch header = batch.header();
-    if (header.isTransactional() != (transactionalId != null)) {
-      return new ProduceValidation.Rejected(
-          Errors.INVALID_TXN_STATE,
-          "batches must be transactional if and only if the request has a transactional id");
-    }
-    if (transactionalId == null) {
+    if (!header.isTransactional()) {
       return appendService.allowsProducerId(header.producerId())
           ? new ProduceValidation.Valid(batch)
           : new ProduceValidation.Rejected(
               Errors.CLUSTER_AUTHORIZATION_FAILED,
               "the producer id was not issued to this principal");
+    }
+    if (transactionalId == null) {
+      return new ProduceValidation.Rejected(
+          Errors.INVALID_TXN_STATE, "a transactional batch requires a transactional id");
     }
     ServiceResult<WritePermit> permitResult =
         writePermits.computeIfAbsent(

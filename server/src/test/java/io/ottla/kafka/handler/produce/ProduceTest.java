@@ -203,6 +203,21 @@ class ProduceTest {
   }
 
   @Test
+  void batchThatWasSkippedAsLateIsRetriedBeforeItsSuccessors() throws Exception {
+    Topic topic = createTopic("late");
+    long id = initProducerId();
+    Connection connection = new Connection(topic);
+
+    assertThat(connection.sendSkipped()).isEqualTo(Errors.NOT_ENOUGH_REPLICAS);
+    assertThat(connection.send(idempotentBatch(id, 0, 1, "b")))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+
+    assertThat(connection.send(idempotentBatch(id, 0, 0, "a"))).isEqualTo(Errors.NONE);
+    assertThat(connection.send(idempotentBatch(id, 0, 1, "b"))).isEqualTo(Errors.NONE);
+    assertThat(storedValues(topic)).containsExactly("a", "b");
+  }
+
+  @Test
   void reportsSequenceGapAfterMaxInFlightBatches() throws Exception {
     Topic topic = createTopic("gap");
     long id = initProducerId();
@@ -241,15 +256,23 @@ class ProduceTest {
           .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
+    /** Simulates a part of a large request whose batch the connection has discarded. */
+    Errors sendSkipped() throws InterruptedException {
+      ProduceRequestData request = request(9, ACKS_ALL, topic, null);
+      ClientRecords.putSkipped(
+          100, request.topicData().iterator().next().partitionData().getFirst());
+      return send(template.broker(), request);
+    }
+
     private Errors send(ListenerBroker listenerBroker, ByteBuffer batch)
         throws InterruptedException {
+      return send(listenerBroker, request(9, ACKS_ALL, topic, batch));
+    }
+
+    private Errors send(ListenerBroker listenerBroker, ProduceRequestData request)
+        throws InterruptedException {
       broker.awaitLeader(topic, 0);
-      var call =
-          new Call<>(
-              template.version(),
-              request(9, ACKS_ALL, topic, batch),
-              listenerBroker,
-              template.client());
+      var call = new Call<>(template.version(), request, listenerBroker, template.client());
       return Errors.forCode(onlyPartition(body(produce.handle(call))).errorCode());
     }
   }
@@ -524,11 +547,19 @@ class ProduceTest {
         SingleBrokerFixture.body(rejected, InitProducerIdResponseData.class);
     assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.INVALID_TRANSACTION_TIMEOUT);
     assertThat(response.producerId()).isEqualTo(-1);
-    ProduceRequestData request = request(9, ACKS_ALL, createTopic("transactions"), plainBatch("a"));
-    assertThat(
-            Errors.forCode(
-                onlyPartition(roundTrip(9, request.setTransactionalId("t"))).errorCode()))
-        .isEqualTo(Errors.INVALID_TXN_STATE);
+  }
+
+  @Test
+  void transactionalIdOfARequestDoesNotApplyToItsPlainBatches() throws Exception {
+    Topic topic = createTopic("transactions");
+    broker.awaitLeader(topic, 0);
+
+    for (String id : List.of("", "t")) {
+      var request = request(9, ACKS_ALL, topic, plainBatch("a")).setTransactionalId(id);
+      assertThat(onlyPartition(roundTrip(9, request)).errorCode()).as("with '%s'", id).isZero();
+    }
+
+    assertThat(storedValues(topic)).containsExactly("a", "a");
   }
 
   private static Topic createTopic(String name) {
