@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests Kafka clients for Python and JavaScript. */
+/** Tests Kafka clients for Python, JavaScript and Go. */
 class OtherLanguagesIT {
   private static final int RECORDS = 500;
 
@@ -206,10 +206,28 @@ class OtherLanguagesIT {
         .containsExactly("3");
   }
 
-  @ParameterizedTest
-  @MethodSource("clients")
-  void clientAdvancesPastAbortedRecordsAtEndOfPartition(ReferenceClient client) throws Exception {
-    String name = "aborted-" + client.name();
+  @Test
+  void saramaSendsABacklogInLargeRequests() throws IOException, InterruptedException {
+    cluster.createTopic("backlog", 72);
+
+    String offsets =
+        ReferenceClient.sarama().run("backlog", cluster.bootstrapServers(), "backlog", "72");
+
+    assertThat(offsets.lines()).hasSize(72).containsOnly("0");
+  }
+
+  @Test
+  void saramaSkipsAbortedRecordsBetweenOthers() throws Exception {
+    createTopicThatEndsWithAbortedRecords("gap");
+    cluster.api().post("/events", Api.object().put("topic", "gap").put("value", 2)).expect(201);
+
+    String values = ReferenceClient.sarama().run("read", cluster.bootstrapServers(), "gap", "2");
+
+    assertThat(values.lines()).containsExactly("1", "2");
+  }
+
+  /** Its values are 1, and then 0 in each of three aborted batches. */
+  private static void createTopicThatEndsWithAbortedRecords(String name) throws Exception {
     cluster.createTopic(name, 1);
     cluster.api().post("/events", Api.object().put("topic", name).put("value", 1)).expect(201);
     Map<String, Object> settings =
@@ -223,6 +241,13 @@ class OtherLanguagesIT {
       }
       producer.abortTransaction();
     }
+  }
+
+  @ParameterizedTest
+  @MethodSource("clients")
+  void clientAdvancesPastAbortedRecordsAtEndOfPartition(ReferenceClient client) throws Exception {
+    String name = "aborted-" + client.name();
+    createTopicThatEndsWithAbortedRecords(name);
 
     Process consumer = client.start("follow", cluster.bootstrapServers(), name, name);
     try {

@@ -67,6 +67,11 @@ public record ReferenceClient(String name, List<String> command) {
             scriptPath(program + ".js")));
   }
 
+  /** Returns the program that {@code qa/checks/clients} has built from {@code sarama.go}. */
+  static ReferenceClient sarama() {
+    return new ReferenceClient("sarama", List.of(INSTALL_DIRECTORY.resolve("sarama").toString()));
+  }
+
   private static String scriptPath(String name) {
     return Path.of("clients", name).toAbsolutePath().toString();
   }
