@@ -114,7 +114,11 @@ public final class OffsetRoutes {
                 + " \"cursor\".");
       }
     }
-    return parseCommit(fields, consumerId);
+    Optional<String> cursor = fields.text("cursor");
+    return cursor.isPresent() && fields.hasNonEmpty("offsets")
+        ? new CommitRequest.PartOfResponse(
+            consumerId, cursor.get(), parseOffsets(fields, OFFSET_FIELDS))
+        : parseCommit(fields, consumerId);
   }
 
   static CommitRequest.ByConsumer parseCommit(Fields fields, long consumerId)

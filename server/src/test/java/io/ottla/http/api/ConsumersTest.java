@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -77,6 +78,38 @@ class ConsumersTest {
         .containsExactly(1, 2);
     api.send("GET", "/events", "{\"consumer_id\":" + id + ",\"paused\":[{\"topic\":\"likes\"}]}")
         .invalid("paused[0].partition");
+  }
+
+  @Test
+  void partOfAResponseLowersNoOffsetAndSkipsNothingInARecreatedTopic() {
+    Runnable createTopic =
+        () -> {
+          api.post("/topic", "{\"name\":\"part\",\"cluster\":\"c1\",\"partitions\":1}").ok(201);
+          api.post("/events?topic=part&items=value", "[0,1,2,3]").ok(201);
+        };
+    createTopic.run();
+    long id =
+        createConsumer("{\"topics\":[\"part\"],\"auto_commit\":false}").get("consumer_id").asLong();
+    JsonNode cursor = api.get("/events?max_events=3&consumer_id=" + id).ok(200).get("cursor");
+    IntFunction<Api.Response> commit =
+        offset ->
+            api.post(
+                "/offset",
+                "{\"cursor\":%s,\"offsets\":[{\"partition\":0,\"offset\":%d}]}"
+                    .formatted(cursor, offset));
+
+    assertThat(commit.apply(2).ok(200).at("/committed/0/offset").asInt()).isEqualTo(2);
+    assertThat(commit.apply(1).ok(200).at("/committed/0/offset").asInt()).isEqualTo(2);
+    commit.apply(4).invalid("offsets");
+    assertThat(api.get("/events?consumer_id=" + id).ok(200).findValues("value"))
+        .hasToString("[2, 3]");
+
+    assertThat(api.delete("/topic/part?force=true").status()).isEqualTo(204);
+    createTopic.run();
+    api.post("/consumer/" + id + "/heartbeat", "").ok(200);
+
+    commit.apply(3).problem(409, "not_assigned");
+    assertThat(api.get("/events?consumer_id=" + id).ok(200).get("events")).hasSize(4);
   }
 
   @Test

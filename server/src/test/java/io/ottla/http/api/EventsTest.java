@@ -403,8 +403,8 @@ class EventsTest {
         "cursor               | {\"cursor\":\"nonsense\"}",
         "consumer_id          | {\"consumer_id\":\"1\"}",
         "group                | {\"consumer_id\":1,\"group\":\"g\"}",
-        "offsets              |"
-            + " {\"consumer_id\":1,\"cursor\":\"x\",\"offsets\":[{\"partition\":0,\"offset\":0}]}",
+        "offsets[0].offset    |"
+            + " {\"consumer_id\":1,\"cursor\":\"x\",\"offsets\":[{\"partition\":0}]}",
         "offsets              | {\"consumer_id\":1,\"offsets\":[]}",
         "offsets              | {\"consumer_id\":1,\"offsets\":{}}",
         "offsets[0].partition | {\"consumer_id\":1,\"offsets\":[{\"offset\":0}]}",

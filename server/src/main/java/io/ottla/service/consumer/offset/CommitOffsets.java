@@ -4,6 +4,7 @@ import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.Histogram;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
@@ -18,6 +19,7 @@ import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.cursor.Cursor;
+import io.ottla.state.group.cursor.CursorInput;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.GroupView;
@@ -88,6 +90,7 @@ public final class CommitOffsets {
   private ServiceResult<CommitResult> execute(CommitRequest request) {
     return switch (request) {
       case CommitRequest.ByConsumer commit -> plan(commit).then(CommitOffsets::execute);
+      case CommitRequest.PartOfResponse part -> planPart(part).then(CommitOffsets::execute);
       case CommitRequest.Reset reset -> resetOffsets.reset(reset);
     };
   }
@@ -130,7 +133,7 @@ public final class CommitOffsets {
                 switch (request) {
                   case CommitRequest.Position _ -> planPosition(consumerRef);
                   case CommitRequest.UpToCursor(_, String cursor) ->
-                      planCursor(consumerRef, cursor);
+                      decode(cursor).then(decoded -> planCursor(consumerRef, decoded));
                   case CommitRequest.Offsets(_, List<PartitionOffset> offsets) ->
                       planOffsets(consumerRef, offsets);
                 });
@@ -149,20 +152,64 @@ public final class CommitOffsets {
             Optional.empty()));
   }
 
-  private ServiceResult<PlannedCommit> planCursor(ConsumerRef consumerRef, String encodedCursor) {
-    Optional<Cursor> cursor = Cursor.decode(encodedCursor);
-    if (cursor.isEmpty()) {
-      return ServiceResult.rejected(
-          ServiceError.invalid("cursor", "invalid cursor: use one from an earlier response"));
+  private ServiceResult<PlannedCommit> planPart(CommitRequest.PartOfResponse request) {
+    return consumerLookup
+        .find(request.consumerId())
+        .then(
+            consumerRef ->
+                decode(request.cursor())
+                    .then(
+                        cursor ->
+                            resolveFor(consumerRef, request.offsets())
+                                .then(targets -> narrow(cursor, targets)))
+                    .then(cursor -> planCursor(consumerRef, cursor)));
+  }
+
+  private static ServiceResult<Cursor> decode(String text) {
+    return Cursor.decode(text)
+        .map(ServiceResult::ok)
+        .orElseGet(
+            () ->
+                ServiceResult.rejected(
+                    ServiceError.invalid(
+                        "cursor", "invalid cursor: use one from an earlier response")));
+  }
+
+  /** Returns a cursor with only these offsets, and with the epochs in which they were delivered. */
+  private static ServiceResult<Cursor> narrow(
+      Cursor cursor, SortedMap<TopicPartition, OffsetToCommit> targets) {
+    SortedMap<TopicPartition, Cursor.CursorPosition> positions = new TreeMap<>();
+    for (var target : targets.entrySet()) {
+      Cursor.CursorPosition end = cursor.positions().get(target.getKey());
+      OffsetToCommit offset = target.getValue();
+      String name =
+          "partition %d of topic %s".formatted(target.getKey().partition(), offset.topic());
+      if (end == null) {
+        return ServiceResult.rejected(
+            ErrorCode.NOT_ASSIGNED,
+            "the cursor lacks " + name + ": it was not assigned, or the topic was recreated");
+      }
+      if (offset.offset() > end.nextOffset() || !offset.metadata().isEmpty()) {
+        return ServiceResult.rejected(
+            ServiceError.invalid(
+                "offsets",
+                "with a cursor, the offset of %s must be at most %d, and have no metadata"
+                    .formatted(name, end.nextOffset())));
+      }
+      positions.put(target.getKey(), end.withOffset(offset.offset()));
     }
+    return ServiceResult.ok(cursor.withPositions(positions).withInput(CursorInput.NONE));
+  }
+
+  private ServiceResult<PlannedCommit> planCursor(ConsumerRef consumerRef, Cursor cursor) {
     var commit =
         new GroupRequest.CommitCursor(
-            consumerRef.consumer().group(), consumerRef.memberId(), cursor.get());
+            consumerRef.consumer().group(), consumerRef.memberId(), cursor);
     return ServiceResult.ok(
         new PlannedCommit(
             consumerRef,
             runtimeFor(consumerRef),
-            cursor.get().positions().size(),
+            cursor.positions().size(),
             context ->
                 context.http().commit(commit, context.topics(), context.bounds(), context.nowMs()),
             Optional.of(commit)));
@@ -170,11 +217,7 @@ public final class CommitOffsets {
 
   private ServiceResult<PlannedCommit> planOffsets(
       ConsumerRef consumerRef, List<PartitionOffset> offsets) {
-    return LeaderRetry.call(
-            consumerRef.cluster(),
-            () ->
-                resolveTargets(
-                    offsets, name -> resolveTopic(consumerRef, runtimeFor(consumerRef), name)))
+    return resolveFor(consumerRef, offsets)
         .then(
             targets -> {
               LogBounds bounds =
@@ -190,6 +233,15 @@ public final class CommitOffsets {
                       context -> context.http().commit(commit, bounds, context.nowMs()),
                       Optional.empty()));
             });
+  }
+
+  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveFor(
+      ConsumerRef consumerRef, List<PartitionOffset> offsets) {
+    return LeaderRetry.call(
+        consumerRef.cluster(),
+        () ->
+            resolveTargets(
+                offsets, name -> resolveTopic(consumerRef, runtimeFor(consumerRef), name)));
   }
 
   private CoordinatorRuntime runtimeFor(ConsumerRef consumerRef) {

@@ -24,6 +24,15 @@ public sealed interface CommitRequest {
   record Offsets(long consumerId, List<PartitionOffset> offsets) implements ByConsumer {}
 
   /**
+   * Commits a part of the response that returned the cursor. Like the cursor itself, it never
+   * lowers a committed offset, and fails if a partition was reassigned or its topic recreated.
+   *
+   * @param offsets at most the cursor's offset in each partition, and without metadata
+   */
+  record PartOfResponse(long consumerId, String cursor, List<PartitionOffset> offsets)
+      implements CommitRequest {}
+
+  /**
    * Resets the offsets of a group without active members. Exactly one of {@code to} and {@code
    * offsets} is given.
    */

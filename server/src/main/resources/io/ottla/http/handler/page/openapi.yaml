@@ -2158,6 +2158,7 @@ paths:
 
         - Only `consumer_id`: commits all events up to the last response that the server sent to the consumer.
         - `cursor`: commits all events up to and including that response or event. `consumer_id` is optional, because the cursor contains it.
+        - `cursor` and `offsets`: commits a part of that response. It fails if a partition has since been reassigned, or its topic recreated.
         - `consumer_id` and `offsets`: commits exactly these offsets, which may be lower than the current ones.
         - `group`, `topic` and either `to` or `offsets`: resets the offsets of a group that has no active members.
       requestBody:
