@@ -90,7 +90,7 @@ class PackageDependenciesTest {
           allow(
               "server",
               "platform.disk platform.memory platform.quantity platform.result platform.yaml",
-              "platform.stability storage.bucket",
+              "platform.http platform.stability storage.bucket",
               "security storage.record replication content cluster service http kafka"),
           allow("client"),
           allow("junit", "client"),

@@ -100,27 +100,22 @@ final class Dispatcher {
    * Creates a dispatcher for one listener.
    *
    * @param requestPool the memory pool for requests that are being received or processed
-   * @param maxBodyBytes the server-wide size limit for buffered bodies; a route may have a lower
-   *     limit
-   * @param streams an empty stream registry
    */
   Dispatcher(
       HostCheck hostCheck,
       AuthenticationFilter authFilter,
       SlowClientMonitor slowClients,
       MemoryPool requestPool,
-      int maxBodyBytes,
-      OpenStreams streams,
-      AuditLog auditLog,
-      ClientAddresses clientAddresses) {
+      HttpServer.ClientLimits limits,
+      AuditLog auditLog) {
     this.auditLog = auditLog;
-    this.clientAddresses = clientAddresses;
+    this.clientAddresses = new ClientAddresses(limits.connectionsPerAddress().proxies());
     this.hostCheck = hostCheck;
     this.authFilter = authFilter;
     this.slowClients = slowClients;
     this.requestPool = requestPool;
-    this.maxBodyBytes = maxBodyBytes;
-    this.streams = streams;
+    this.maxBodyBytes = limits.maxBodyBytes();
+    this.streams = new OpenStreams(limits.maxStreams(), limits.streamsPerAddress());
     this.router = new NodeRouter(hostCheck);
     this.kafkaClients = new KafkaClientDetector(router::clusters);
     this.bodyContext =

@@ -300,17 +300,14 @@ public final class HttpServer {
     MemoryPool requestPool = new MemoryPool(config.memory().requestBytes());
     AuthenticationFilter authFilter =
         AuthenticationFilter.start(config.security().authenticators());
-    ClientLimits limits = config.limits();
     Dispatcher dispatcher =
         new Dispatcher(
             new HostCheck(config.security().origins()),
             authFilter,
             slowClients,
             requestPool,
-            limits.maxBodyBytes(),
-            new OpenStreams(limits.maxStreams(), limits.streamsPerAddress()),
-            config.security().auditLog(),
-            new ClientAddresses(limits.connectionsPerAddress().proxies()));
+            config.limits(),
+            config.security().auditLog());
     config
         .security()
         .tls()

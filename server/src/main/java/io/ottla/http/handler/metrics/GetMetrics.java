@@ -160,6 +160,15 @@ public final class GetMetrics implements RequestHandler {
         .statsCollector()
         .fileFsyncTimes()
         .ifPresent(times -> scrape.set(Metric.FSYNC_TIME, times, "other"));
+    addDeployment(scrape);
+    MetricSnapshots.Builder builder = MetricSnapshots.builder();
+    Stream.concat(scrape.snapshots().stream(), ProcessMetricsHolder.METRICS.snapshots().stream())
+        .filter(metric -> names.isEmpty() || names.get().contains(exposedName(metric)))
+        .forEach(builder::metricSnapshot);
+    return builder.build();
+  }
+
+  private void addDeployment(Scrape scrape) {
     List<ClusterStats> clusters = services.statsCollector().clusters();
     DeploymentMetrics deployment =
         new DeploymentMetrics(clusters, scrape, services.safeMode().isLocal());
@@ -172,11 +181,6 @@ public final class GetMetrics implements RequestHandler {
     deployment.addTraffic(produce.skipped().counts(), Metric.SKIPPED_EVENTS, TrafficCounts::events);
     deployment.addTraffic(reads, Metric.READ_EVENTS, TrafficCounts::events);
     deployment.addTraffic(reads, Metric.READ_BYTES, TrafficCounts::bytes);
-    MetricSnapshots.Builder builder = MetricSnapshots.builder();
-    Stream.concat(scrape.snapshots().stream(), ProcessMetricsHolder.METRICS.snapshots().stream())
-        .filter(metric -> names.isEmpty() || names.get().contains(exposedName(metric)))
-        .forEach(builder::metricSnapshot);
-    return builder.build();
   }
 
   /** Returns a metric's name as it appears in the response, including its suffix. */
