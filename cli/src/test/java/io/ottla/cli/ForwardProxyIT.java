@@ -37,8 +37,8 @@ class ForwardProxyIT {
             cli.run("certs", "--dir", certs.toString(), "--create-ca", "--host", HOST).exitCode())
         .isZero();
     String[] tls = {"--tls-cert", "certs/server.pem", "--tls-key", "certs/server-key.pem"};
-    ServerProcess server =
-        CliProcess.startServer(directory, scheme.equals("https") ? tls : new String[0]);
+    String[] plain = {"--allowed-hosts", HOST};
+    ServerProcess server = CliProcess.startServer(directory, scheme.equals("https") ? tls : plain);
     int proxyPort = freePort();
     Process proxy = startProxy(proxyPort);
     try {
