@@ -12,13 +12,11 @@ public enum TransactionResult {
   BUSY,
   /** The step must be retried with an unused producer id. */
   NEEDS_PRODUCER_ID,
-  /**
-   * The transactional id now belongs to another producer or epoch, or the transaction has ended.
-   */
+  /** The transactional id now belongs to another epoch, or the transaction has ended. */
   FENCED,
-  /** The transactional id was never used, or has expired or been evicted or deleted. */
+  /** The transactional id has another producer id, was never used, or has been removed. */
   UNKNOWN_ID,
-  /** No transaction is open. */
+  /** No transaction is open, and the last one does not have the requested outcome. */
   NOT_OPEN,
   /** The sequence number was already used by a different request. */
   SEQUENCE_REUSED,

@@ -120,7 +120,8 @@ public final class TransactionTable {
               expected,
               timeoutMs,
               newProducerId);
-      case AddParticipants add when !add.producer().equals(id.producer()) -> FENCED;
+      case AddParticipants add when !add.producer().equals(id.producer()) ->
+          rejectionOf(id, add.producer());
       case AddParticipants add ->
           id.hasOpenTransaction() || add.mayBegin()
               ? put(id.withParticipants(add.groups(), nowMs))
@@ -146,25 +147,37 @@ public final class TransactionTable {
     return put(id.withProducer(fenced, Optional.empty(), id.timeoutMs()));
   }
 
+  /** Returns the result for a producer that is not the current one. */
+  private static TransactionResult rejectionOf(TransactionalId id, ProducerKey producer) {
+    boolean isKnown =
+        producer.producerId() == id.producer().producerId()
+            || id.previousProducer().equals(Optional.of(producer));
+    return isKnown ? FENCED : UNKNOWN_ID;
+  }
+
+  /** Invariant: the step succeeds only if the last transaction has the requested outcome. */
   private TransactionResult endTransaction(
       TransactionalId id, EndTxn request, OptionalLong newProducerId, long nowMs) {
     TransactionPhase targetPhase =
         request.commit() ? TransactionPhase.COMMITTED : TransactionPhase.ABORTED;
+    TransactionResult resultIfEnded = id.phase() == targetPhase ? DUPLICATE : NOT_OPEN;
     Optional<ProducerKey> requester = Optional.of(request.producer());
     if (!request.producer().equals(id.producer())) {
-      // A pre-KIP-890 client would not receive the new epoch in the response to an abort.
-      boolean retriable = request.commit() || request.bumpEpoch();
-      return retriable && requester.equals(id.previousProducer()) && id.phase() == targetPhase
-          ? DUPLICATE
-          : FENCED;
+      // Only a KIP-890 client receives the new epoch in the response.
+      boolean isRetry =
+          request.bumpEpoch()
+              && requester.equals(id.previousProducer())
+              && id.phase() != TransactionPhase.EMPTY;
+      return isRetry ? resultIfEnded : rejectionOf(id, request.producer());
     }
     if (!id.hasOpenTransaction() && request.commit()) {
-      return id.phase() == targetPhase && id.previousProducer().isEmpty() ? DUPLICATE : NOT_OPEN;
+      return id.previousProducer().isEmpty() ? resultIfEnded : NOT_OPEN;
     }
     if (request.bumpEpoch()) {
+      // A KIP-890 client cannot know whether its writes have begun a transaction, so it may abort.
       return bumpEpoch(id.withPhase(targetPhase, nowMs), requester, id.timeoutMs(), newProducerId);
     }
-    return id.hasOpenTransaction() ? put(id.withPhase(targetPhase, nowMs)) : DUPLICATE;
+    return id.hasOpenTransaction() ? put(id.withPhase(targetPhase, nowMs)) : resultIfEnded;
   }
 
   private TransactionResult bumpEpoch(

@@ -114,7 +114,7 @@ class OwnershipTest {
         .isEqualTo(Errors.NONE);
 
     assertThat(server.kafkaError("bob", 12, producer("bob-1", id).produce(true, 1)))
-        .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
+        .isEqualTo(Errors.INVALID_PRODUCER_ID_MAPPING);
     assertThat(server.kafkaError("bob", 12, producer("", id).produce(false, 1)))
         .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED);
 

@@ -231,7 +231,7 @@ class TransactionLimitsTest {
     idle.writeAndCommit();
     assertThat(resultOf(zombie.begin(1))).isEqualTo(TransactionResult.UNKNOWN_ID);
     new Producer(GREEDY, "zombie").writeAndCommit();
-    assertThat(resultOf(zombie.begin(1))).isEqualTo(TransactionResult.FENCED);
+    assertThat(resultOf(zombie.begin(1))).isEqualTo(TransactionResult.UNKNOWN_ID);
   }
 
   @Test

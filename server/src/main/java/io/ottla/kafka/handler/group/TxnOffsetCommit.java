@@ -37,6 +37,9 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
   /** The first version that can begin a transaction implicitly (KIP-890). */
   private static final short IMPLICIT_BEGIN_VERSION = 5;
 
+  /** The first version that supports {@code TRANSACTION_ABORTABLE}. */
+  private static final short ABORTABLE_VERSION = 4;
+
   @Override
   public Response handle(Call<TxnOffsetCommitRequestData> call) {
     var response = new TxnOffsetCommitResponseData();
@@ -85,7 +88,8 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
                 GroupCoordinators.dataGroupOf(body.groupId(), cluster.coordinatorCount()),
                 call.version() >= IMPLICIT_BEGIN_VERSION);
     Errors writeError =
-        TransactionErrors.ofWrite(permitResult, Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        TransactionErrors.ofWrite(
+            permitResult, Errors.COORDINATOR_LOAD_IN_PROGRESS, call.version() >= ABORTABLE_VERSION);
     if (writeError != Errors.NONE) {
       return _ -> writeError;
     }
@@ -107,8 +111,7 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
           i ->
               switch (GroupErrors.ofReply(outcome.reply())) {
                 case NONE -> OffsetCommit.partitionError(outcome.errors().get(i), false);
-                case GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, REBALANCE_IN_PROGRESS ->
-                    Errors.ILLEGAL_GENERATION;
+                case GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH -> Errors.ILLEGAL_GENERATION;
                 case Errors other -> other;
               };
     };

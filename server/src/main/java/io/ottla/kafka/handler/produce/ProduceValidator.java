@@ -44,6 +44,9 @@ final class ProduceValidator {
   /** The first version in which a batch can begin a transaction implicitly (KIP-890). */
   private static final short IMPLICIT_BEGIN_VERSION = 12;
 
+  /** The first version that supports {@code TRANSACTION_ABORTABLE}. */
+  private static final short ABORTABLE_VERSION = 11;
+
   private final Call<ProduceRequestData> call;
   private final ListenerBroker broker;
   private final AppendBatches appendService;
@@ -199,7 +202,9 @@ final class ProduceValidator {
                         writer.producer(),
                         dataGroup,
                         version >= IMPLICIT_BEGIN_VERSION));
-    Errors error = TransactionErrors.ofWrite(permitResult, Errors.NOT_ENOUGH_REPLICAS);
+    Errors error =
+        TransactionErrors.ofWrite(
+            permitResult, Errors.NOT_ENOUGH_REPLICAS, version >= ABORTABLE_VERSION);
     return error == Errors.NONE
             && permitResult instanceof ServiceResult.Ok<WritePermit>(WritePermit permit)
         ? new ProduceValidation.Valid(batch.inTransaction(permit.transactionNumber()))

@@ -57,10 +57,16 @@ public final class TransactionErrors {
    *
    * @param retriableError the error for transient failures, which must make clients retry this type
    *     of write
+   * @param supportsAbortable whether the request version supports {@code TRANSACTION_ABORTABLE}
+   *     (KIP-890)
    */
-  public static Errors ofWrite(ServiceResult<WritePermit> result, Errors retriableError) {
+  public static Errors ofWrite(
+      ServiceResult<WritePermit> result, Errors retriableError, boolean supportsAbortable) {
     return switch (result) {
-      case ServiceResult.Ok<WritePermit>(WritePermit permit) -> of(permit.result());
+      case ServiceResult.Ok<WritePermit>(WritePermit permit) ->
+          permit.result() == TransactionResult.NOT_OPEN && supportsAbortable
+              ? Errors.TRANSACTION_ABORTABLE
+              : of(permit.result());
       case ServiceResult.Rejected<WritePermit>(ServiceError error) -> of(error, retriableError);
     };
   }
