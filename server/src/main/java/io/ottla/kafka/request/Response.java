@@ -32,6 +32,15 @@ public sealed interface Response {
     }
   }
 
+  /**
+   * A response for which the connection waits after it has released the request's memory. It reads
+   * no further request meanwhile.
+   *
+   * @param response must not refer to the {@link Call} or its body. It may reserve memory from the
+   *     call's budget again
+   */
+  record Detached(Deferred response) implements Response {}
+
   /** Nothing is sent, because the client expects no response ({@code acks=0}). */
   record NoResponse() implements Response {}
 
@@ -48,7 +57,7 @@ public sealed interface Response {
     }
   }
 
-  /** A response that the connection's writer thread waits for. */
+  /** A response that the connection waits for. */
   @FunctionalInterface
   interface Deferred {
     /**

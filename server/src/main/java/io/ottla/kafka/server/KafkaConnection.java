@@ -281,7 +281,7 @@ final class KafkaConnection implements EvictableClient {
       } else {
         pending.awaitEmpty();
       }
-      Response response = handleAsOwner(api, request);
+      Response response = request.awaitIfDetached(handleAsOwner(api, request));
       if (response instanceof Response.Pending deferred) {
         request.deferred = deferred;
       } else if (pending.isEmpty()) {
@@ -460,6 +460,15 @@ final class KafkaConnection implements EvictableClient {
       return claimant.call(Objects.requireNonNull(deferred).response()::await);
     }
 
+    /** Releases the request's memory before it blocks. */
+    Response awaitIfDetached(Response response) throws InterruptedException {
+      if (!(response instanceof Response.Detached(Response.Deferred detached))) {
+        return response;
+      }
+      frame.close();
+      return claimant.call(detached::await);
+    }
+
     @Override
     public void endWait() {
       Objects.requireNonNull(deferred).endWait().run();
@@ -483,7 +492,7 @@ final class KafkaConnection implements EvictableClient {
           KafkaAudit.report(audit, api.key(), error);
           throw new IOException(reason);
         }
-        case Response.Pending _ ->
+        case Response.Pending _, Response.Detached _ ->
             throw new IllegalStateException("cannot write a response that is still pending");
       }
       resources.reserveState(authenticator.rememberedPartitions());

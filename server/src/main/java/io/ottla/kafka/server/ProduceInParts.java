@@ -50,7 +50,8 @@ final class ProduceInParts {
         // Only without acks. The client does not retry, so the other parts are still appended.
         case Response.Close close -> result = close;
         case Response.NoResponse _ -> {}
-        case Response.Pending _ -> throw new IllegalStateException("a response is still pending");
+        case Response.Pending _, Response.Detached _ ->
+            throw new IllegalStateException("a response is still pending");
       }
     }
     return result;

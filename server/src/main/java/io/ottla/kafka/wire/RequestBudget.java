@@ -97,6 +97,11 @@ public final class RequestBudget implements AutoCloseable {
     return true;
   }
 
+  /** Returns the most that this request could reserve if there were no others. */
+  public long limitBytes() {
+    return share.limitBytes();
+  }
+
   /** Reserves memory for what the caller is about to allocate. */
   public void reserve(long bytes) {
     if (!reserve(bytes, GROWTH_TIMEOUT)) {
@@ -186,7 +191,7 @@ public final class RequestBudget implements AutoCloseable {
     }
   }
 
-  /** Releases all memory. Idempotent. */
+  /** Releases all memory that has been reserved so far. Idempotent. */
   @Override
   public void close() {
     allowance.release(allowanceBytes);

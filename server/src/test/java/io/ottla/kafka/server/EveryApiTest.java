@@ -81,6 +81,9 @@ class EveryApiTest {
     if (reply instanceof Response.Pending(Response.Deferred deferred, _)) {
       reply = deferred.await();
     }
+    if (reply instanceof Response.Detached(Response.Deferred deferred)) {
+      reply = deferred.await();
+    }
     if (reply instanceof Response.Ready(AbstractResponse response, Runnable onWritten)) {
       onWritten.run();
       return response.data();
