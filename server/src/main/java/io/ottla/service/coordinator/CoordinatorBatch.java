@@ -150,14 +150,17 @@ final class CoordinatorBatch {
       List<EncodedRecords> chunks = new ArrayList<>();
       EncodedRecords chunk = empty();
       EncodedRecords groupRecords = empty();
+      var writer = new GroupRecordJson.Writer();
       String group = "";
       for (GroupRecord record : records) {
-        EncodedRecords encoded = encode(record);
-        if (!record.group().equals(group)
-            || groupRecords.sizeBytes + encoded.sizeBytes > MAX_BYTES) {
+        EncodedRecords encoded = record.group().equals(group) ? encode(record, writer) : null;
+        if (encoded == null || groupRecords.sizeBytes + encoded.sizeBytes > MAX_BYTES) {
           chunk = appendOrRoll(chunks, chunk, groupRecords);
           groupRecords = empty();
           group = record.group();
+          // A chunk may begin here, so the following records must not refer to earlier ones.
+          writer = new GroupRecordJson.Writer();
+          encoded = encode(record, writer);
         }
         groupRecords = groupRecords.append(encoded);
       }
@@ -188,9 +191,9 @@ final class CoordinatorBatch {
       return new EncodedRecords(events, changedMembers, sizeBytes + additional.sizeBytes);
     }
 
-    private static EncodedRecords encode(GroupRecord record) {
+    private static EncodedRecords encode(GroupRecord record, GroupRecordJson.Writer writer) {
       ByteBuffer key = GroupRecordJson.key(record);
-      ByteBuffer value = GroupRecordJson.value(record).orElse(null);
+      ByteBuffer value = writer.value(record).orElse(null);
       int sizeBytes = key.remaining() + (value == null ? 0 : value.remaining());
       List<MemberKey> changed =
           switch (record) {

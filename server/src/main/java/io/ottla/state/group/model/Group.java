@@ -1,6 +1,7 @@
 package io.ottla.state.group.model;
 
 import io.ottla.security.authorization.Owner;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -11,7 +12,8 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The state of a consumer group, produced by applying its records in order. Immutable.
+ * The state of a consumer group, produced by applying its records in order. Members with equal
+ * lists of topics share one instance. Immutable.
  *
  * @param header the group-level state; empty if there is no group record, although there may be
  *     members or offsets
@@ -135,6 +137,20 @@ public record Group(
     return names.keySet();
   }
 
+  /** Returns a new set of the lists of topics that members subscribe to. */
+  public TopicLists topicLists() {
+    TopicLists lists = new TopicLists();
+    members.values().forEach(member -> lists.share(member.subscription().topics()));
+    return lists;
+  }
+
+  /** Returns the names of the topics that any member subscribes to. */
+  public Set<String> subscribedTopics() {
+    Set<String> names = new HashSet<>();
+    topicLists().distinct().forEach(names::addAll);
+    return names;
+  }
+
   public boolean hasActiveMembers() {
     return members.values().stream().anyMatch(Member::active);
   }
@@ -163,6 +179,7 @@ public record Group(
     Optional<GroupHeader> newHeader = header;
     SortedMap<String, Member> newMembers = members;
     SortedMap<TopicPartition, CommittedOffset> newOffsets = offsets;
+    TopicLists topicLists = null;
     for (GroupRecord record : records) {
       if (!record.group().equals(name)) {
         continue;
@@ -172,7 +189,8 @@ public record Group(
         case GroupRecord.GroupRemoved _ -> newHeader = Optional.empty();
         case GroupRecord.MemberSet set -> {
           newMembers = copyOnWrite(newMembers, members);
-          newMembers.put(set.member().id(), set.member());
+          topicLists = topicLists == null ? topicLists() : topicLists;
+          newMembers.put(set.member().id(), set.member().sharedThrough(topicLists));
         }
         case GroupRecord.MemberRemoved removed -> {
           newMembers = copyOnWrite(newMembers, members);

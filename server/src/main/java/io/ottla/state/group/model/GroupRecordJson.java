@@ -6,6 +6,8 @@ import io.ottla.state.group.model.GroupHeader.GroupTopic;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.Member.Subscription;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -40,6 +42,11 @@ import tools.jackson.databind.node.ObjectNode;
  *    [,"unfit":true]}
  * }</pre>
  *
+ * <p>A sequence of records that is applied together has each long list of topics only once. Its
+ * first member record also has {@code "topics_id":0}, and later ones have only that field. Such
+ * records need a {@link Writer} and a {@link Reader}. Compaction may remove the first record, but
+ * state is restored from checkpoints and journals, and never from the compacted topic.
+ *
  * <p>The fields {@code *_guarded_ms} are readings of the guarded clock, from which ages are
  * computed, and not Unix times. The time of a change is the timestamp of its record.
  *
@@ -50,6 +57,7 @@ import tools.jackson.databind.node.ObjectNode;
 public final class GroupRecordJson {
   private static final int VERSION = 1;
   private static final JsonMapper JSON = new JsonMapper();
+  private static final int MIN_SHARED_LIST_CHARS = 256;
 
   private static final Set<String> GROUP_FIELDS =
       Set.of(
@@ -66,6 +74,7 @@ public final class GroupRecordJson {
           "version",
           "protocol",
           "topics",
+          "topics_id",
           "from",
           "session_timeout_ms",
           "filter",
@@ -94,42 +103,92 @@ public final class GroupRecordJson {
     };
   }
 
-  /** Serializes the record's value, or returns empty for a tombstone. */
+  /** Serializes the value of a single record, or returns empty for a tombstone. */
   public static Optional<ByteBuffer> value(GroupRecord record) {
-    return switch (record) {
-      case GroupRecord.GroupSet set -> Optional.of(serialize(groupValue(set.header())));
-      case GroupRecord.MemberSet set -> Optional.of(serialize(memberValue(set.member())));
-      case GroupRecord.OffsetSet set -> Optional.of(serialize(offsetValue(set.offset())));
-      case GroupRecord.GroupRemoved _, GroupRecord.MemberRemoved _, GroupRecord.OffsetRemoved _ ->
-          Optional.empty();
-      case GroupRecord.Unknown unknown -> unknown.value().map(ByteBuffer::duplicate);
-    };
+    return new Writer().value(record);
   }
 
-  /**
-   * Decodes a record without changing the positions of the buffers.
-   *
-   * @param value null for a tombstone
-   * @throws GroupRecordException if the record is malformed or has an unsupported version
-   */
+  /** Decodes a single record; see {@link Reader#decode}. */
   public static GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value)
       throws GroupRecordException {
-    try {
-      JsonNode keyNode = parse(key);
-      String type = keyNode.required("type").stringValue();
-      return switch (type) {
-        case "group", "member", "offset" -> decodeKnown(type, keyNode, value);
-        default ->
-            new GroupRecord.Unknown(
-                ByteBuffer.wrap(toArray(key)),
-                Optional.ofNullable(value).map(bytes -> ByteBuffer.wrap(toArray(bytes))));
+    return new Reader().decode(key, value);
+  }
+
+  /** Serializes records that one {@link Reader} will decode in the same order. Not thread-safe. */
+  public static final class Writer {
+    private final Map<List<String>, Integer> topicListIds = TopicLists.newMap();
+
+    /** Serializes the next record's value, or returns empty for a tombstone. */
+    public Optional<ByteBuffer> value(GroupRecord record) {
+      return switch (record) {
+        case GroupRecord.GroupSet set -> Optional.of(serialize(groupValue(set.header())));
+        case GroupRecord.MemberSet set -> Optional.of(serialize(memberValue(set.member(), this)));
+        case GroupRecord.OffsetSet set -> Optional.of(serialize(offsetValue(set.offset())));
+        case GroupRecord.GroupRemoved _, GroupRecord.MemberRemoved _, GroupRecord.OffsetRemoved _ ->
+            Optional.empty();
+        case GroupRecord.Unknown unknown -> unknown.value().map(ByteBuffer::duplicate);
       };
-    } catch (JacksonException | IllegalArgumentException e) {
-      throw new GroupRecordException("malformed group record: " + e.getMessage(), e);
+    }
+
+    private void putTopics(ObjectNode member, List<String> topics) {
+      if (!topicListIds.containsKey(topics)) {
+        topics.forEach(member.putArray("topics")::add);
+        if (topics.stream().mapToLong(String::length).sum() < MIN_SHARED_LIST_CHARS) {
+          return;
+        }
+        topicListIds.put(topics, topicListIds.size());
+      }
+      member.put("topics_id", topicListIds.get(topics));
     }
   }
 
-  private static GroupRecord decodeKnown(String type, JsonNode key, @Nullable ByteBuffer value)
+  /** Decodes the records of any number of {@link Writer}s, one after another. Not thread-safe. */
+  public static final class Reader {
+    private final Map<Integer, List<String>> topicLists = new HashMap<>();
+
+    /**
+     * Decodes the next record without changing the positions of the buffers.
+     *
+     * @param value null for a tombstone
+     * @throws GroupRecordException if the record is malformed or has an unsupported version
+     */
+    public GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value)
+        throws GroupRecordException {
+      try {
+        JsonNode keyNode = parse(key);
+        String type = keyNode.required("type").stringValue();
+        return switch (type) {
+          case "group", "member", "offset" -> decodeKnown(type, keyNode, value, this);
+          default ->
+              new GroupRecord.Unknown(
+                  ByteBuffer.wrap(toArray(key)),
+                  Optional.ofNullable(value).map(bytes -> ByteBuffer.wrap(toArray(bytes))));
+        };
+      } catch (JacksonException | IllegalArgumentException e) {
+        throw new GroupRecordException("malformed group record: " + e.getMessage(), e);
+      }
+    }
+
+    private List<String> parseTopics(JsonNode member) {
+      Optional<Integer> id = member.optional("topics_id").map(JsonNode::intValue);
+      Optional<List<String>> earlier = id.map(topicLists::get);
+      if (earlier.isPresent() && !member.has("topics")) {
+        return earlier.get();
+      }
+      List<String> topics =
+          TopicLists.sorted(
+              member
+                  .required("topics")
+                  .valueStream()
+                  .map(GroupRecordJson::internedString)
+                  .toList());
+      id.ifPresent(number -> topicLists.put(number, topics));
+      return topics;
+    }
+  }
+
+  private static GroupRecord decodeKnown(
+      String type, JsonNode key, @Nullable ByteBuffer value, Reader reader)
       throws GroupRecordException {
     String group = key.required("group").stringValue();
     JsonNode node = value == null ? null : parse(value);
@@ -147,7 +206,7 @@ public final class GroupRecordJson {
         String memberId = key.required("member_id").stringValue();
         yield node == null
             ? new GroupRecord.MemberRemoved(group, memberId)
-            : new GroupRecord.MemberSet(group, parseMember(memberId, node));
+            : new GroupRecord.MemberSet(group, parseMember(memberId, node, reader));
       }
       default -> {
         String topic = internedString(key.required("topic"));
@@ -227,12 +286,11 @@ public final class GroupRecordJson {
         new Owner(internedString(node.required("owner"))));
   }
 
-  private static ObjectNode memberValue(Member member) {
+  private static ObjectNode memberValue(Member member, Writer writer) {
     Subscription subscription = member.subscription();
     ObjectNode node = JSON.createObjectNode().put("version", VERSION);
     node.put("protocol", member.protocol());
-    ArrayNode topics = node.putArray("topics");
-    subscription.topics().forEach(topics::add);
+    writer.putTopics(node, subscription.topics());
     switch (subscription.from()) {
       case StartFrom.Earliest _ -> node.put("from", "earliest");
       case StartFrom.Latest _ -> node.put("from", "latest");
@@ -258,7 +316,7 @@ public final class GroupRecordJson {
     return putUnknownFields(node.put("metadata", member.metadata()), member.unknownFields());
   }
 
-  private static Member parseMember(String id, JsonNode node) {
+  private static Member parseMember(String id, JsonNode node, Reader reader) {
     SortedMap<TopicPartition, Ownership> owned = new TreeMap<>();
     for (JsonNode entry : node.required("assignment")) {
       owned.put(
@@ -270,7 +328,7 @@ public final class GroupRecordJson {
     }
     Subscription subscription =
         new Subscription(
-            node.required("topics").valueStream().map(GroupRecordJson::internedString).toList(),
+            reader.parseTopics(node),
             parseStartFrom(node.required("from")),
             node.required("session_timeout_ms").longValue(),
             node.required("auto_commit").booleanValue(),

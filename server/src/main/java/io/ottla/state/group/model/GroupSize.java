@@ -65,8 +65,7 @@ public final class GroupSize {
                   .subscription()
                   .filter()
                   .map(text -> STRING_BYTES + 2L * text.length())
-                  .orElse(0L)
-              + 8L * member.subscription().topics().size();
+                  .orElse(0L);
     }
     for (CommittedOffset offset : group.offsets().values()) {
       bytes += 2L * offset.metadata().length();
@@ -80,20 +79,17 @@ public final class GroupSize {
   }
 
   /**
-   * Counts each subscribed name once, because names are interned. The topics need not exist, so no
-   * other limit covers their names.
+   * Counts each distinct list once, because members share it, and each name once, because names are
+   * interned. The topics need not exist, so no other limit covers their names.
    */
   private static long subscribedNameBytes(Group group) {
+    long bytes = 0;
     Set<String> names = new HashSet<>();
-    List<String> previous = List.of();
-    for (Member member : group.members().values()) {
-      // Members usually have equal subscriptions, which are faster to compare than to add.
-      if (!member.subscription().topics().equals(previous)) {
-        previous = member.subscription().topics();
-        names.addAll(previous);
-      }
+    for (List<String> topics : group.topicLists().distinct()) {
+      bytes += 8L * topics.size();
+      names.addAll(topics);
     }
-    return names.stream().mapToLong(name -> STRING_BYTES + 2L * name.length()).sum();
+    return bytes + names.stream().mapToLong(name -> STRING_BYTES + 2L * name.length()).sum();
   }
 
   /** Counts unassigned partitions too, so that moving a partition never needs more memory. */

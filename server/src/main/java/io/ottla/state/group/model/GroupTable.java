@@ -71,11 +71,12 @@ public final class GroupTable implements GroupView {
   public Map<String, List<GroupRecord>> apply(List<KeyValue> records) throws GroupRecordException {
     Map<String, List<GroupRecord>> byGroup = new LinkedHashMap<>();
     List<GroupRecord.Unknown> unrecognized = new ArrayList<>();
+    var reader = new GroupRecordJson.Reader();
     for (KeyValue record : records) {
       if (record.key() == null) {
         continue;
       }
-      GroupRecord decoded = GroupRecordJson.decode(record.key(), record.value());
+      GroupRecord decoded = reader.decode(record.key(), record.value());
       if (decoded instanceof GroupRecord.Unknown unknown) {
         unrecognized.add(unknown);
       } else {
@@ -147,9 +148,7 @@ public final class GroupTable implements GroupView {
     Map<String, Long> growthByOwner = new TreeMap<>();
     for (Group group : groups.values()) {
       long added =
-          group.members().values().stream()
-              .flatMap(member -> member.subscription().topics().stream())
-              .distinct()
+          group.subscribedTopics().stream()
               .mapToLong(topic -> addedByTopic.getOrDefault(topic, 0))
               .sum();
       if (added > 0) {
@@ -222,9 +221,11 @@ public final class GroupTable implements GroupView {
     /** Serializes the snapshot in the checkpoint format described in {@link GroupTable}. */
     public byte[] toBytes() {
       List<Map.Entry<ByteBuffer, ByteBuffer>> records = new ArrayList<>();
+      var writer = new GroupRecordJson.Writer();
       groups.stream()
           .sorted(Comparator.comparing(Group::name))
-          .forEach(group -> recordsOf(group).forEach(record -> records.add(serialize(record))));
+          .flatMap(group -> recordsOf(group).stream())
+          .forEach(record -> records.add(serialize(record, writer)));
       records.addAll(unknownRecords.entrySet());
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       DataOutputStream out = new DataOutputStream(bytes);
@@ -257,8 +258,9 @@ public final class GroupTable implements GroupView {
       return records;
     }
 
-    private static Map.Entry<ByteBuffer, ByteBuffer> serialize(GroupRecord record) {
-      return Map.entry(GroupRecordJson.key(record), GroupRecordJson.value(record).orElseThrow());
+    private static Map.Entry<ByteBuffer, ByteBuffer> serialize(
+        GroupRecord record, GroupRecordJson.Writer writer) {
+      return Map.entry(GroupRecordJson.key(record), writer.value(record).orElseThrow());
     }
 
     private static void writeBytes(DataOutputStream out, ByteBuffer buffer) throws IOException {

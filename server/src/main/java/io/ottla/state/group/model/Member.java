@@ -61,6 +61,11 @@ public record Member(
         id, protocol, newSubscription, active, sinceMs, owned, metadata, unknownFields);
   }
 
+  /** Returns a copy that uses the set's instance of its list of topics. */
+  Member sharedThrough(TopicLists lists) {
+    return withSubscription(subscription.withTopics(lists.share(subscription.topics())));
+  }
+
   public Member withMetadata(String newMetadata) {
     return new Member(
         id, protocol, subscription, active, sinceMs, owned, newMetadata, unknownFields);
@@ -119,7 +124,7 @@ public record Member(
       boolean autoCommit,
       Optional<String> filter) {
     public Subscription {
-      topics = topics.stream().distinct().sorted().toList();
+      topics = TopicLists.sorted(topics);
     }
 
     /** Creates a subscription without a filter. */
