@@ -3,6 +3,7 @@ package io.ottla.state.group;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -12,7 +13,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Computes the target assignment of partitions to group members. Deterministic; each instance
+ * Computes the target assignment of {@link ServerAssignor#UNIFORM}. Deterministic; each instance
  * performs one computation.
  *
  * <p>The assignment is balanced: no member owns a partition of a topic while its load (partition
@@ -28,6 +29,10 @@ final class Assignor {
 
   /** The subscribers of each topic, least loaded first. */
   private final SortedMap<UUID, TreeSet<Candidate>> subscribersByLoad = new TreeMap<>();
+
+  /** Topics that share their set of subscribers share one ranking, which a move updates once. */
+  private final IdentityHashMap<SortedSet<String>, TreeSet<Candidate>> sharedRankings =
+      new IdentityHashMap<>();
 
   private Assignor() {}
 
@@ -96,7 +101,7 @@ final class Assignor {
    * omitted.
    *
    * @param partitionCounts the partition count of each topic
-   * @param subscribers the ids of the eligible members, by topic
+   * @param subscribers the ids of the eligible members, by topic; topics may share a set
    * @param currentOwners the current owner of each partition that an eligible member owns
    */
   static SortedMap<TopicPartition, String> assign(
@@ -132,13 +137,16 @@ final class Assignor {
 
   /** Sorts the topic's subscribers by their current load. */
   private void rankSubscribers(UUID topicId, SortedSet<String> memberIds) {
-    TreeSet<Candidate> ranking = new TreeSet<>();
-    for (String memberId : memberIds) {
-      Candidate candidate = candidate(memberId);
-      candidate.rankings.add(ranking);
-      ranking.add(candidate);
+    if (!sharedRankings.containsKey(memberIds)) {
+      TreeSet<Candidate> ranking = new TreeSet<>();
+      for (String memberId : memberIds) {
+        Candidate candidate = candidate(memberId);
+        candidate.rankings.add(ranking);
+        ranking.add(candidate);
+      }
+      sharedRankings.put(memberIds, ranking);
     }
-    subscribersByLoad.put(topicId, ranking);
+    subscribersByLoad.put(topicId, sharedRankings.get(memberIds));
   }
 
   private void assignTo(MovablePartition movable, Candidate owner) {
@@ -174,20 +182,18 @@ final class Assignor {
    */
   private boolean moveOnePartition(UUID topicId) {
     TreeSet<Candidate> ranking = subscribersByLoad.get(topicId);
-    Candidate mostLoaded = null;
     for (Candidate candidate : ranking.descendingSet()) {
+      if (candidate.load - ranking.first().load < 2) {
+        return false;
+      }
       if (candidate.ownsPartitionOf(topicId)) {
-        mostLoaded = candidate;
-        break;
+        candidate.removeFromRankings();
+        MovablePartition movable = candidate.removePartitionOf(topicId);
+        candidate.addToRankings();
+        assignToLeastLoaded(movable);
+        return true;
       }
     }
-    if (mostLoaded == null || mostLoaded.load - ranking.first().load < 2) {
-      return false;
-    }
-    mostLoaded.removeFromRankings();
-    MovablePartition movable = mostLoaded.removePartitionOf(topicId);
-    mostLoaded.addToRankings();
-    assignToLeastLoaded(movable);
-    return true;
+    return false;
   }
 }

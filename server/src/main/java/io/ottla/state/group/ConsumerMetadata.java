@@ -13,7 +13,7 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * <pre>{@code
  * {"client_id":"app-1","host":"/127.0.0.1","instance_id":"a",
- *  "rebalance_timeout_ms":300000,"away":false}
+ *  ["assignor":"range",]"rebalance_timeout_ms":300000,"away":false}
  * }</pre>
  *
  * <p>A member with a pattern subscription also has {@code "pattern":"orders.*","names":["stock"]}.
@@ -27,6 +27,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param pattern the subscribed topic pattern, or {@code ""} if there is none
  * @param explicitTopics the topics subscribed to by name in addition to the pattern; empty if there
  *     is no pattern
+ * @param assignor the assignor that the member has chosen, if any
  */
 public record ConsumerMetadata(
     String clientId,
@@ -35,17 +36,26 @@ public record ConsumerMetadata(
     long rebalanceTimeoutMs,
     boolean leftTemporarily,
     String pattern,
-    List<String> explicitTopics) {
+    List<String> explicitTopics,
+    Optional<ServerAssignor> assignor) {
   private static final JsonMapper JSON = new JsonMapper();
 
-  /** Creates the metadata of a member without a pattern subscription. */
+  /** Creates the metadata of a member without a pattern subscription or an assignor. */
   public ConsumerMetadata(
       String clientId,
       String host,
       Optional<String> instanceId,
       long rebalanceTimeoutMs,
       boolean leftTemporarily) {
-    this(clientId, host, instanceId, rebalanceTimeoutMs, leftTemporarily, "", List.of());
+    this(
+        clientId,
+        host,
+        instanceId,
+        rebalanceTimeoutMs,
+        leftTemporarily,
+        "",
+        List.of(),
+        Optional.empty());
   }
 
   /** Parses the metadata of a member. */
@@ -58,7 +68,8 @@ public record ConsumerMetadata(
         node.path("rebalance_timeout_ms").longValue(0),
         node.path("away").booleanValue(false),
         node.path("pattern").stringValue(""),
-        node.path("names").valueStream().map(JsonNode::stringValue).toList());
+        node.path("names").valueStream().map(JsonNode::stringValue).toList(),
+        ServerAssignor.named(node.path("assignor").stringValue("")));
   }
 
   /** Returns the topics that the member subscribed to by name rather than by pattern. */
@@ -76,17 +87,38 @@ public record ConsumerMetadata(
     List<String> sortedTopics =
         newPattern.isEmpty() ? List.of() : topics.stream().sorted().distinct().toList();
     return new ConsumerMetadata(
-        clientId, host, instanceId, rebalanceTimeoutMs, leftTemporarily, newPattern, sortedTopics);
+        clientId,
+        host,
+        instanceId,
+        rebalanceTimeoutMs,
+        leftTemporarily,
+        newPattern,
+        sortedTopics,
+        assignor);
   }
 
   ConsumerMetadata withLeftTemporarily(boolean hasLeft) {
     return new ConsumerMetadata(
-        clientId, host, instanceId, rebalanceTimeoutMs, hasLeft, pattern, explicitTopics);
+        clientId, host, instanceId, rebalanceTimeoutMs, hasLeft, pattern, explicitTopics, assignor);
+  }
+
+  /** Returns a copy with the given assignor, or with the same one if none is given. */
+  public ConsumerMetadata withAssignor(Optional<ServerAssignor> chosen) {
+    return new ConsumerMetadata(
+        clientId,
+        host,
+        instanceId,
+        rebalanceTimeoutMs,
+        leftTemporarily,
+        pattern,
+        explicitTopics,
+        chosen.or(() -> assignor));
   }
 
   String toJson() {
     ObjectNode node = JSON.createObjectNode().put("client_id", clientId).put("host", host);
     instanceId.ifPresent(instance -> node.put("instance_id", instance));
+    assignor.ifPresent(chosen -> node.put("assignor", chosen.kafkaName()));
     if (!pattern.isEmpty()) {
       explicitTopics.forEach(node.put("pattern", pattern).putArray("names")::add);
     }

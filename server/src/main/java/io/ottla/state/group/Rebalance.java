@@ -10,8 +10,10 @@ import io.ottla.state.group.model.GroupHeader.GroupTopic;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.Member.Ownership;
+import io.ottla.state.group.model.TopicLists;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -73,10 +75,7 @@ final class Rebalance {
    */
   static void run(GroupDraft draft, ExistingTopics topics) {
     if (draft.group().header().isPresent()) {
-      Set<String> previouslySubscribed = new HashSet<>();
-      draft.original().members().values().stream()
-          .map(member -> member.subscription().topics())
-          .forEach(previouslySubscribed::addAll);
+      Set<String> previouslySubscribed = draft.original().subscribedTopics();
       List<GroupRecord> records =
           new Rebalance(draft.group(), previouslySubscribed, topics, true).computeRecords();
       if (!draft.admitRebalance(records)) {
@@ -90,7 +89,7 @@ final class Rebalance {
   private List<GroupRecord> computeRecords() {
     List<GroupRecord> records = new ArrayList<>(removeDeletedTopics());
     Map<String, Map<UUID, GroupTopic>> subscribed = new HashMap<>();
-    Map<List<String>, Map<UUID, GroupTopic>> resolved = new HashMap<>();
+    Map<List<String>, Map<UUID, GroupTopic>> resolved = TopicLists.newMap();
     group
         .members()
         .forEach(
@@ -98,7 +97,7 @@ final class Rebalance {
               List<String> names = member.subscription().topics();
               subscribed.put(id, resolved.computeIfAbsent(names, this::resolveTopics));
             });
-    SortedMap<TopicPartition, String> target = targetAssignment(subscribed);
+    SortedMap<TopicPartition, String> target = targetAssignment(resolved);
     Map<String, List<TopicPartition>> gains =
         gainsByMember(target, heldByActiveMembers(subscribed));
     List<Member> changed = new ArrayList<>();
@@ -201,26 +200,72 @@ final class Rebalance {
   }
 
   private SortedMap<TopicPartition, String> targetAssignment(
-      Map<String, Map<UUID, GroupTopic>> subscribed) {
+      Map<List<String>, Map<UUID, GroupTopic>> resolved) {
+    List<Member> active = group.members().values().stream().filter(Member::active).toList();
+    Map<UUID, SortedSet<String>> subscribers = subscribersByTopic(active, resolved);
     SortedMap<UUID, Integer> partitionCounts = new TreeMap<>();
+    subscribers.keySet().forEach(id -> partitionCounts.put(id, groupTopics.get(id).partitions()));
+    return switch (ServerAssignor.of(group)) {
+      case UNIFORM -> Assignor.assign(partitionCounts, subscribers, currentOwners(active));
+      case RANGE -> RangeAssignor.assign(partitionCounts, subscribers, instanceIds(active));
+    };
+  }
+
+  /**
+   * Returns the ids of each topic's subscribers. Topics that appear in the same subscriptions share
+   * one set, so that the work does not grow with the product of members and topics.
+   */
+  private static Map<UUID, SortedSet<String>> subscribersByTopic(
+      List<Member> members, Map<List<String>, Map<UUID, GroupTopic>> resolved) {
+    Map<List<String>, List<String>> idsBySubscription = TopicLists.newMap();
+    for (Member member : members) {
+      idsBySubscription
+          .computeIfAbsent(member.subscription().topics(), _ -> new ArrayList<>())
+          .add(member.id());
+    }
+    List<List<String>> ids = new ArrayList<>();
+    Map<UUID, BitSet> subscriptionsByTopic = new HashMap<>();
+    idsBySubscription.forEach(
+        (names, memberIds) -> {
+          for (UUID topicId : resolved.get(names).keySet()) {
+            subscriptionsByTopic.computeIfAbsent(topicId, _ -> new BitSet()).set(ids.size());
+          }
+          ids.add(memberIds);
+        });
+    Map<BitSet, SortedSet<String>> shared = new HashMap<>();
     Map<UUID, SortedSet<String>> subscribers = new HashMap<>();
-    Map<TopicPartition, Assignor.CurrentOwner> currentOwners = new HashMap<>();
-    for (Member member : group.members().values()) {
-      if (!member.active()) {
-        continue;
-      }
-      for (GroupTopic topic : subscribed.get(member.id()).values()) {
-        partitionCounts.put(topic.id(), topic.partitions());
-        subscribers.computeIfAbsent(topic.id(), _ -> new TreeSet<>()).add(member.id());
-      }
+    subscriptionsByTopic.forEach(
+        (topicId, subscriptions) ->
+            subscribers.put(
+                topicId, shared.computeIfAbsent(subscriptions, _ -> union(ids, subscriptions))));
+    return subscribers;
+  }
+
+  private static SortedSet<String> union(List<List<String>> ids, BitSet selected) {
+    TreeSet<String> union = new TreeSet<>();
+    selected.stream().mapToObj(ids::get).forEach(union::addAll);
+    return union;
+  }
+
+  private static Map<TopicPartition, Assignor.CurrentOwner> currentOwners(List<Member> members) {
+    Map<TopicPartition, Assignor.CurrentOwner> owners = new HashMap<>();
+    for (Member member : members) {
       member
           .owned()
           .forEach(
               (partition, ownership) ->
-                  currentOwners.put(
+                  owners.put(
                       partition, new Assignor.CurrentOwner(member.id(), ownership.revoking())));
     }
-    return Assignor.assign(partitionCounts, subscribers, currentOwners);
+    return owners;
+  }
+
+  private static Map<String, String> instanceIds(List<Member> members) {
+    Map<String, String> instanceIds = new HashMap<>();
+    for (Member member : members) {
+      ConsumerMetadata.of(member).instanceId().ifPresent(id -> instanceIds.put(member.id(), id));
+    }
+    return instanceIds;
   }
 
   private SortedMap<TopicPartition, Ownership> computeOwnerships(
