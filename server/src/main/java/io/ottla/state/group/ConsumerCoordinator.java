@@ -1,11 +1,13 @@
 package io.ottla.state.group;
 
+import io.ottla.state.group.ConsumerDescription.Phase;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
+import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
 import io.ottla.state.group.classic.KafkaGroupReply.Ready;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
@@ -32,11 +34,12 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.LongUnaryOperator;
 
 /**
  * The coordinator for groups that use the Kafka consumer protocol (KIP-848). Members only send
- * heartbeats, and the coordinator assigns partitions in the same way as for HTTP groups.
+ * heartbeats, and the coordinator moves partitions in the same way as for HTTP groups.
  *
  * <p>Invariants, which also hold for decisions that are not yet applied: a partition has at most
  * one owner; an active owner loses a partition only after acknowledging its revocation; and only
@@ -185,15 +188,24 @@ public final class ConsumerCoordinator {
     }
     if (isJoining) {
       return group.members().size() >= MAX_MEMBERS && group.member(request.memberId()).isEmpty()
-          ? Optional.of(KafkaGroupError.GROUP_FULL)
+          ? Optional.of(KafkaGroupError.TOO_MANY_MEMBERS)
           : Optional.empty();
     }
     if (group.member(request.memberId()).isEmpty()) {
       return Optional.of(KafkaGroupError.UNKNOWN_MEMBER);
     }
-    return request.epoch() > group.generation()
+    return request.epoch() > 0 && !mayUseEpoch(group, request.memberId(), request.epoch())
         ? Optional.of(KafkaGroupError.FENCED_EPOCH)
         : Optional.empty();
+  }
+
+  /**
+   * Returns whether the epoch has been issued, and the member has not left. Another instance may
+   * take the partitions of a static member that has left at any time.
+   */
+  private static boolean mayUseEpoch(Group group, String memberId, int epoch) {
+    return epoch <= group.generation()
+        && !ConsumerMetadata.of(group.member(memberId).orElseThrow()).leftTemporarily();
   }
 
   private static Optional<Member> findStaticMember(Group group, Optional<String> instanceId) {
@@ -220,7 +232,11 @@ public final class ConsumerCoordinator {
     topics.addAll(request.matches().topics());
     ConsumerMetadata baseMetadata =
         isJoining ? request.metadata() : ConsumerMetadata.of(existing.orElseThrow());
-    String metadata = baseMetadata.withPattern(request.matches().pattern(), names).toJson();
+    String metadata =
+        baseMetadata
+            .withPattern(request.matches().pattern(), names)
+            .withAssignor(request.metadata().assignor())
+            .toJson();
     Subscription subscription =
         new Subscription(topics, StartFrom.LATEST, SESSION_TIMEOUT_MS, false);
     if (!isJoining) {
@@ -280,6 +296,36 @@ public final class ConsumerCoordinator {
         draft, new Ready<>(new ConsumerHeartbeatResult(request.epoch(), Optional.empty())));
   }
 
+  /** Handles LeaveGroup, with which an administrator removes members. */
+  Decision<KafkaGroupReply<LeaveResult>> removeMembers(
+      ClassicRequest.Leave request, ExistingTopics topics, long nowMs) {
+    GroupDraft draft = groups.draft(request.group());
+    Map<String, String> idsByInstance = new HashMap<>();
+    for (Member member : draft.group().members().values()) {
+      ConsumerMetadata.of(member).instanceId().ifPresent(id -> idsByInstance.put(id, member.id()));
+    }
+    List<Optional<KafkaGroupError>> results = new ArrayList<>();
+    for (ClassicRequest.RequestingMember named : request.members()) {
+      String id =
+          named.instanceId().isPresent()
+              ? idsByInstance.get(named.instanceId().get())
+              : named.memberId();
+      if (id == null || draft.group().member(id).isEmpty()) {
+        results.add(Optional.of(KafkaGroupError.UNKNOWN_MEMBER));
+      } else if (!named.memberId().isEmpty() && !named.memberId().equals(id)) {
+        results.add(Optional.of(KafkaGroupError.FENCED_INSTANCE));
+      } else {
+        draft.add(new GroupRecord.MemberRemoved(request.group(), id));
+        removeSession(request.group(), id);
+        results.add(Optional.empty());
+      }
+    }
+    if (!draft.records().isEmpty()) {
+      rebalance(draft, topics, nowMs);
+    }
+    return grant(draft, new Ready<>(new LeaveResult(results)));
+  }
+
   /**
    * Commits a member's offsets. Rejects the entire request unless the member owns all its
    * partitions.
@@ -295,6 +341,9 @@ public final class ConsumerCoordinator {
     Optional<Member> member = draft.group().member(request.member().memberId());
     if (member.isEmpty()) {
       return rejected(KafkaGroupError.UNKNOWN_MEMBER);
+    }
+    if (!mayUseEpoch(draft.group(), member.get().id(), request.generation())) {
+      return rejected(KafkaGroupError.STALE_EPOCH);
     }
     for (TopicPartition partition : partitions) {
       Ownership ownership = member.get().owned().get(partition);
@@ -314,6 +363,50 @@ public final class ConsumerCoordinator {
     return GroupChecks.checkSize(draft).isPresent()
         ? rejected(KafkaGroupError.GROUP_FULL)
         : grant(draft, new Ready<>(new Acknowledged()));
+  }
+
+  /** Describes the applied state of each of the groups that uses this protocol, keyed by name. */
+  public Decision<Map<String, ConsumerDescription>> describe(
+      Collection<String> names, ExistingTopics topics) {
+    Map<String, ConsumerDescription> descriptions = new HashMap<>();
+    for (String name : names) {
+      Group group = groups.appliedGroup(name);
+      if (isConsumerGroup(group)) {
+        descriptions.put(name, new ConsumerDescription(group, phaseOf(group, topics)));
+      }
+    }
+    return new Decision<>(List.of(), 0, new Decision.Granted<>(descriptions));
+  }
+
+  private Phase phaseOf(Group group, ExistingTopics topics) {
+    if (group.members().isEmpty()) {
+      return Phase.EMPTY;
+    }
+    if (hasUnownedPartition(group, topics)) {
+      return Phase.ASSIGNING;
+    }
+    return group.members().values().stream().allMatch(member -> isReconciled(group, member))
+        ? Phase.STABLE
+        : Phase.RECONCILING;
+  }
+
+  private static boolean hasUnownedPartition(Group group, ExistingTopics topics) {
+    Map<UUID, Integer> ownedCounts = new HashMap<>();
+    for (Member member : group.members().values()) {
+      member.owned().keySet().forEach(owned -> ownedCounts.merge(owned.topicId(), 1, Integer::sum));
+    }
+    return group.subscribedTopics().stream()
+        .flatMap(name -> topics.findByName(name).stream())
+        .anyMatch(topic -> ownedCounts.getOrDefault(topic.id(), 0) < topic.partitions());
+  }
+
+  /** A new coordinator does not know what a member was sent, until the member's next heartbeat. */
+  private boolean isReconciled(Group group, Member member) {
+    ConsumerSession session = sessions.getOrDefault(group.name(), Map.of()).get(member.id());
+    return session != null
+        && session.wasSent(member.owned().keySet())
+        && member.owned().values().stream().noneMatch(Ownership::revoking)
+        && !ConsumerMetadata.of(member).leftTemporarily();
   }
 
   /** Returns whether the group uses this protocol and has active members. */

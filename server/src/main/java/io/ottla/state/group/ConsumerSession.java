@@ -62,6 +62,11 @@ final class ConsumerSession {
     return reportedPartitions.isPresent();
   }
 
+  /** Returns whether the last assignment that the member was sent has exactly these partitions. */
+  boolean wasSent(Set<TopicPartition> partitions) {
+    return sentAssignment.equals(Optional.of(partitions));
+  }
+
   /**
    * Returns whether the member has acknowledged the partition's revocation. A report that predates
    * the revocation does not count, because a member may acquire a partition long after it was

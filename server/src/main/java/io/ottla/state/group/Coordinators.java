@@ -6,6 +6,7 @@ import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
+import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupDraft;
@@ -78,7 +79,15 @@ public final class Coordinators {
         : classic.commit(request, topics, nowMs);
   }
 
-  /** Validates the request as {@link #commit} does, without committing any offsets. */
+  /** Removes members from a group of either Kafka protocol. */
+  public Decision<KafkaGroupReply<LeaveResult>> leave(
+      ClassicRequest.Leave request, ExistingTopics topics, long nowMs) {
+    return consumer.isInUse(request.group())
+        ? consumer.removeMembers(request, topics, nowMs)
+        : classic.leave(request, topics, nowMs);
+  }
+
+  /** Validates the commit of a transaction, without committing any offsets. */
   public Decision<KafkaGroupReply<Acknowledged>> validateCommit(
       ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
     GroupDraft trial =
@@ -94,7 +103,7 @@ public final class Coordinators {
             request.group(), request.member(), request.generation(), new TreeMap<>());
     return consumer.isInUse(request.group()) && request.generation() >= 0
         ? consumer.commit(emptyCommit, request.offsets().keySet(), nowMs)
-        : classic.commit(emptyCommit, topics, nowMs);
+        : classic.validateTransactionalCommit(emptyCommit, topics, nowMs);
   }
 
   /**

@@ -53,7 +53,7 @@ class ClassicGroupsTest {
         .isEqualTo(KafkaGroupError.MEMBER_ID_REQUIRED);
 
     assertWaiting(join(request.newMemberId(), NO_INSTANCE_ID));
-    assertThat(assertError(join("", NO_INSTANCE_ID))).isEqualTo(KafkaGroupError.GROUP_FULL);
+    assertThat(assertError(join("", NO_INSTANCE_ID))).isEqualTo(KafkaGroupError.TOO_MANY_MEMBERS);
   }
 
   @Test
@@ -93,6 +93,20 @@ class ClassicGroupsTest {
                 context.applyNow(
                     context.coordinators.validateCommit(adding, context, context.nowMs))))
         .isEqualTo(KafkaGroupError.GROUP_FULL);
+  }
+
+  @Test
+  void onlyATransactionMayCommitBeforeTheLeaderHasAssignedThePartitions() {
+    JoinResult joined = joinAlone();
+    var member = new RequestingMember(joined.memberId(), Optional.of("a"));
+    var commit = KafkaGroupTestContext.commitRequest(member, joined.generation(), 0, 5);
+
+    assertReady(
+        context.applyNow(context.coordinators.validateCommit(commit, context, context.nowMs)));
+    assertThat(
+            assertError(
+                context.applyNow(context.coordinators.commit(commit, context, context.nowMs))))
+        .isEqualTo(KafkaGroupError.REBALANCING);
   }
 
   private void limitMemory(long bytes) {
@@ -322,14 +336,15 @@ class ClassicGroupsTest {
             false,
             shortSessionClient,
             "consumer",
-            request.protocols());
+            request.protocols(),
+            Long.MAX_VALUE);
     assertThat(assertError(context.applyNow(classic().join(tooShort, context, context.nowMs))))
         .isEqualTo(KafkaGroupError.INVALID_SESSION_TIMEOUT);
 
     for (int i = 0; i < 1_000; i++) {
       assertWaiting(join("", Optional.of("a" + i)));
     }
-    assertThat(assertError(join("", Optional.of("b")))).isEqualTo(KafkaGroupError.GROUP_FULL);
+    assertThat(assertError(join("", Optional.of("b")))).isEqualTo(KafkaGroupError.TOO_MANY_MEMBERS);
   }
 
   @Test

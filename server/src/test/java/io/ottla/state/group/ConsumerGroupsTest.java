@@ -2,11 +2,15 @@ package io.ottla.state.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.state.group.ConsumerDescription.Phase;
 import io.ottla.state.group.ConsumerRequest.ResolvedPattern;
 import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
 import io.ottla.state.group.classic.KafkaGroupReply.Ready;
+import io.ottla.state.group.decision.ExistingTopics.TopicLayout;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
@@ -95,6 +99,97 @@ class ConsumerGroupsTest {
     assertThat(heartbeat("b", second.epoch()).assigned()).contains(Set.of(U0));
     assertThat(commit("a", reduced.epoch(), U0))
         .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.STALE_EPOCH));
+  }
+
+  @Test
+  void groupIsStableOnlyOnceEachMemberHasBeenSentItsFinalAssignment() {
+    ConsumerHeartbeatResult first = join("a", "t");
+    assertThat(phase()).isEqualTo(Phase.STABLE);
+
+    ConsumerHeartbeatResult second = join("b", "t");
+    assertThat(phase()).isEqualTo(Phase.RECONCILING);
+    ConsumerHeartbeatResult reduced = heartbeat("a", first.epoch());
+    assertThat(phase()).isEqualTo(Phase.RECONCILING);
+    reportOwned("a", reduced.epoch(), reduced.assigned().orElseThrow());
+    assertThat(phase()).isEqualTo(Phase.RECONCILING);
+    heartbeat("b", second.epoch());
+    assertThat(phase()).isEqualTo(Phase.STABLE);
+
+    context.setTopics(new TopicLayout(KafkaGroupTestContext.TOPIC.id(), "t", 6));
+    assertThat(phase()).isEqualTo(Phase.ASSIGNING);
+    heartbeat("a", reduced.epoch());
+    assertThat(phase()).isEqualTo(Phase.RECONCILING);
+
+    heartbeat("a", ConsumerRequest.LEAVE_EPOCH);
+    heartbeat("b", ConsumerRequest.LEAVE_EPOCH);
+    assertThat(phase()).isEqualTo(Phase.EMPTY);
+  }
+
+  @Test
+  void rejectsCommitWithAnEpochThatWasNeverIssued() {
+    ConsumerHeartbeatResult first = join("a", "t");
+
+    assertThat(commit("a", first.epoch() + 1, T0))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.STALE_EPOCH));
+  }
+
+  @Test
+  void staticMemberThatHasLeftMustRejoinBeforeItContinues() {
+    staticHeartbeat(ConsumerRequest.JOIN_EPOCH);
+    int epoch = context.table.group(KafkaGroupTestContext.GROUP).orElseThrow().generation();
+    staticHeartbeat(ConsumerRequest.STATIC_LEAVE_EPOCH);
+
+    assertThat(phase()).isEqualTo(Phase.RECONCILING);
+    assertThat(commit("a", epoch, T0))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.STALE_EPOCH));
+    assertThat(staticHeartbeat(epoch))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.FENCED_EPOCH));
+    staticHeartbeat(ConsumerRequest.JOIN_EPOCH);
+    assertThat(commit("a", epoch, T0)).isInstanceOf(Ready.class);
+  }
+
+  @Test
+  void anAdministratorRemovesAStaticMemberAndItsPartitionsMove() {
+    staticHeartbeat(ConsumerRequest.JOIN_EPOCH);
+    ConsumerHeartbeatResult second = join("b", "t");
+    var leave =
+        new ClassicRequest.Leave(
+            KafkaGroupTestContext.GROUP,
+            List.of(
+                new RequestingMember("other", Optional.of("instance")),
+                new RequestingMember("", Optional.of("instance")),
+                new RequestingMember("a", Optional.empty())));
+
+    KafkaGroupReply<LeaveResult> reply =
+        context.applyNow(context.coordinators.leave(leave, context, context.nowMs));
+
+    assertThat(((Ready<LeaveResult>) reply).value().results())
+        .containsExactly(
+            Optional.of(KafkaGroupError.FENCED_INSTANCE),
+            Optional.empty(),
+            Optional.of(KafkaGroupError.UNKNOWN_MEMBER));
+    assertThat(heartbeat("b", second.epoch()).assigned().orElseThrow()).hasSize(4);
+  }
+
+  private KafkaGroupReply<?> staticHeartbeat(int epoch) {
+    var request =
+        new ConsumerRequest(
+            KafkaGroupTestContext.GROUP,
+            "a",
+            epoch,
+            new ConsumerMetadata("a", "h", Optional.of("instance"), 600_000, false),
+            Optional.of(List.of("t")),
+            Optional.empty(),
+            ResolvedPattern.NONE,
+            Optional.of(Set.of()));
+    return context.applyNow(
+        context.coordinators.consumer().heartbeat(request, context, context.nowMs));
+  }
+
+  private Phase phase() {
+    String group = KafkaGroupTestContext.GROUP;
+    var decision = context.coordinators.consumer().describe(List.of(group), context);
+    return context.applyNow(decision).get(group).phase();
   }
 
   @Test

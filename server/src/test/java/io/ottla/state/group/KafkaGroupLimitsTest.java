@@ -66,6 +66,21 @@ class KafkaGroupLimitsTest {
     assertThat(joinClassicGroup("a", OVERSIZED, List.of())).isEqualTo(FULL);
   }
 
+  @Test
+  void theSubscriptionsOfAClassicGroupMustFitInTheResponseToItsLeader() {
+    assertThat(joinClassicGroup("a", 600, 1_000)).isInstanceOf(KafkaGroupReply.Waiting.class);
+
+    assertThat(joinClassicGroup("b", 401, 1_000))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.SUBSCRIPTIONS_TOO_LARGE));
+    assertThat(joinClassicGroup("a", 1_000, 1_000)).isInstanceOf(KafkaGroupReply.Waiting.class);
+  }
+
+  @Test
+  void aClassicMemberMustFitInOneRecord() {
+    assertThat(joinClassicGroup("a", 1 << 20, Long.MAX_VALUE))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.MEMBER_TOO_LARGE));
+  }
+
   private static List<String> names(int count, int prefixLength) {
     return IntStream.range(0, count).mapToObj(i -> "x".repeat(prefixLength) + i).toList();
   }
@@ -87,8 +102,18 @@ class KafkaGroupLimitsTest {
 
   private KafkaGroupReply<?> joinClassicGroup(
       String instanceId, String protocolType, List<String> topics) {
-    Join base = context.joinRequest("", Optional.of(instanceId));
     var protocol = new Protocol("range", ByteBuffer.allocate(5 * topics.size()), topics);
+    return joinClassicGroup(instanceId, protocolType, protocol, Long.MAX_VALUE);
+  }
+
+  private KafkaGroupReply<?> joinClassicGroup(String instanceId, int sizeBytes, long maxBytes) {
+    var protocol = new Protocol("range", ByteBuffer.allocate(sizeBytes), List.of());
+    return joinClassicGroup(instanceId, "consumer", protocol, maxBytes);
+  }
+
+  private KafkaGroupReply<?> joinClassicGroup(
+      String instanceId, String protocolType, Protocol protocol, long maxBytes) {
+    Join base = context.joinRequest("", Optional.of(instanceId));
     var request =
         new Join(
             base.group(),
@@ -97,7 +122,8 @@ class KafkaGroupLimitsTest {
             false,
             base.client(),
             protocolType,
-            List.of(protocol));
+            List.of(protocol),
+            maxBytes);
     return context.applyNow(context.coordinators.classic().join(request, context, context.nowMs));
   }
 }

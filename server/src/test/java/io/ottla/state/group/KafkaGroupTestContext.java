@@ -52,6 +52,9 @@ final class KafkaGroupTestContext implements ExistingTopics {
   /** The sequence up to which the current coordinator's decisions have been applied, inclusive. */
   long appliedUpTo;
 
+  /** The size of the values of all applied records. */
+  long appliedBytes;
+
   long nowMs = 1_000_000;
 
   /** A decision that is not committed yet, and the callback to run once it is applied. */
@@ -110,11 +113,13 @@ final class KafkaGroupTestContext implements ExistingTopics {
     for (int i = 0; i < count; i++) {
       PendingDecision decision = pending.removeFirst();
       List<GroupTable.KeyValue> stored = new ArrayList<>();
+      var writer = new GroupRecordJson.Writer();
       for (GroupRecord record : decision.records()) {
         stored.add(
             new GroupTable.KeyValue(
-                GroupRecordJson.key(record), GroupRecordJson.value(record).orElse(null)));
+                GroupRecordJson.key(record), writer.value(record).orElse(null)));
       }
+      stored.forEach(kv -> appliedBytes += kv.value() == null ? 0 : kv.value().remaining());
       try {
         table.apply(stored);
       } catch (GroupRecordException e) {
@@ -182,7 +187,8 @@ final class KafkaGroupTestContext implements ExistingTopics {
         instanceId.isEmpty(),
         new JoiningClient("client", "/127.0.0.1", 6_000, 10_000),
         "consumer",
-        supported);
+        supported,
+        Long.MAX_VALUE);
   }
 
   /** Builds a SyncGroup request. The group leader's request carries a round-robin assignment. */

@@ -150,7 +150,8 @@ class RandomClassicGroupsTest {
           original.requireKnownMemberId(),
           original.client(),
           original.protocolType(),
-          original.protocols());
+          original.protocols(),
+          original.maxSubscriptionBytes());
     }
 
     Object send(ClassicRequest request) {

@@ -111,6 +111,7 @@ class RandomConsumerGroupsTest {
     private final Simulation simulation;
     private final String name;
     private final Optional<String> instanceId;
+    private final Optional<ServerAssignor> assignor;
     private String memberId;
     private int epoch;
     private Set<TopicPartition> owned = new TreeSet<>();
@@ -149,6 +150,10 @@ class RandomConsumerGroupsTest {
       this.simulation = simulation;
       this.name = name;
       this.instanceId = isStatic ? Optional.of(name) : Optional.empty();
+      this.assignor =
+          Optional.of(
+                  simulation.random.nextBoolean() ? ServerAssignor.RANGE : ServerAssignor.UNIFORM)
+              .filter(_ -> simulation.random.nextBoolean());
       this.memberId = simulation.context.newId(name);
     }
 
@@ -186,7 +191,8 @@ class RandomConsumerGroupsTest {
 
     private KafkaGroupReply<ConsumerHeartbeatResult> heartbeat(
         int memberEpoch, Optional<Set<TopicPartition>> reported) {
-      var metadata = new ConsumerMetadata(name, "h", instanceId, 600_000, false);
+      var metadata =
+          new ConsumerMetadata(name, "h", instanceId, 600_000, false).withAssignor(assignor);
       boolean isFull = memberEpoch == ConsumerRequest.JOIN_EPOCH || lastReported.isEmpty();
       var request =
           new ConsumerRequest(

@@ -8,6 +8,8 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.state.group.ConsumerMetadata;
+import io.ottla.state.group.ConsumerRequest;
+import io.ottla.state.group.ServerAssignor;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.Member.Ownership;
@@ -91,7 +93,7 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
         .setGroupState(GroupStates.state(group))
         .setGroupEpoch(state.generation())
         .setAssignmentEpoch(state.generation())
-        .setAssignorName(ConsumerGroupHeartbeat.ASSIGNOR)
+        .setAssignorName(ServerAssignor.of(state).kafkaName())
         .setMembers(
             state.members().values().stream()
                 .map(member -> describe(member, state.generation()))
@@ -103,7 +105,7 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
     return new ConsumerGroupDescribeResponseData.Member()
         .setMemberId(member.id())
         .setInstanceId(metadata.instanceId().orElse(null))
-        .setMemberEpoch(epoch)
+        .setMemberEpoch(metadata.leftTemporarily() ? ConsumerRequest.STATIC_LEAVE_EPOCH : epoch)
         .setClientId(metadata.clientId())
         .setClientHost(metadata.host())
         .setSubscribedTopicNames(ConsumerMetadata.explicitTopicsOf(member))

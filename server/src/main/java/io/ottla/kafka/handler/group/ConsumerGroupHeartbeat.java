@@ -11,6 +11,7 @@ import io.ottla.state.group.ConsumerCoordinator;
 import io.ottla.state.group.ConsumerHeartbeatResult;
 import io.ottla.state.group.ConsumerMetadata;
 import io.ottla.state.group.ConsumerRequest;
+import io.ottla.state.group.ServerAssignor;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -30,11 +31,14 @@ import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
 
 /**
  * Handles ConsumerGroupHeartbeat (KIP-848), with which members join, update their state and leave.
- * Only one server-side assignor is supported. Stateless.
+ * Thread-safe.
  */
 final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequestData> {
-  /** The name of the only server-side assignor. */
-  static final String ASSIGNOR = "uniform";
+  private final FullGroupLog fullGroups;
+
+  ConsumerGroupHeartbeat(FullGroupLog fullGroups) {
+    this.fullGroups = fullGroups;
+  }
 
   @Override
   public Response handle(Call<ConsumerGroupHeartbeatRequestData> call) {
@@ -43,35 +47,24 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
     if (coordinatorError.isPresent()) {
       return errorResponse(coordinatorError.get(), coordinatorError.get().message());
     }
-    String assignor = body.serverAssignor();
-    if (assignor != null && !assignor.equals(ASSIGNOR)) {
+    if (body.memberEpoch() == ConsumerRequest.STATIC_LEAVE_EPOCH && body.instanceId() == null) {
+      return errorResponse(Errors.INVALID_REQUEST, "only a static member can leave temporarily");
+    }
+    Optional<ServerAssignor> assignor =
+        Optional.ofNullable(body.serverAssignor()).flatMap(ServerAssignor::named);
+    if (body.serverAssignor() != null && assignor.isEmpty()) {
       return errorResponse(
           Errors.UNSUPPORTED_ASSIGNOR,
-          ("the only supported server-side assignor is %s; set group.protocol=classic to use a"
-                  + " client-side assignor")
-              .formatted(ASSIGNOR));
+          "the server-side assignors are uniform and range; set group.protocol=classic to use a"
+              + " client-side assignor");
     }
     String memberId = body.memberId().isEmpty() ? Uuid.randomUuid().toString() : body.memberId();
-    var request =
-        new ConsumerRequest(
-            body.groupId(),
-            memberId,
-            body.memberEpoch(),
-            new ConsumerMetadata(
-                JoinGroup.truncateName(call.client().id()),
-                JoinGroup.host(call.client()),
-                Optional.ofNullable(body.instanceId()),
-                body.rebalanceTimeoutMs(),
-                false),
-            Optional.ofNullable(body.subscribedTopicNames()),
-            Optional.ofNullable(body.subscribedTopicRegex()),
-            ConsumerRequest.ResolvedPattern.NONE,
-            Optional.ofNullable(body.topicPartitions())
-                .map(ConsumerGroupHeartbeat::ownedPartitions));
+    ConsumerRequest request = toRequest(call, memberId, assignor);
     var result =
         call.services()
             .groupMembership(call.permissions())
             .heartbeat(call.broker().cluster(), request);
+    fullGroups.report(body.groupId(), result);
     if (result instanceof ServiceResult.Rejected<?>(ServiceError failure)) {
       return errorResponse(errorOf(failure), failure.detail());
     }
@@ -93,6 +86,28 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
                         .assigned()
                         .map(ConsumerGroupHeartbeat::toAssignment)
                         .orElse(null))));
+  }
+
+  private static ConsumerRequest toRequest(
+      Call<ConsumerGroupHeartbeatRequestData> call,
+      String memberId,
+      Optional<ServerAssignor> assignor) {
+    ConsumerGroupHeartbeatRequestData body = call.body();
+    return new ConsumerRequest(
+        body.groupId(),
+        memberId,
+        body.memberEpoch(),
+        new ConsumerMetadata(
+                JoinGroup.truncateName(call.client().id()),
+                JoinGroup.host(call.client()),
+                Optional.ofNullable(body.instanceId()),
+                body.rebalanceTimeoutMs(),
+                false)
+            .withAssignor(assignor),
+        Optional.ofNullable(body.subscribedTopicNames()),
+        Optional.ofNullable(body.subscribedTopicRegex()),
+        ConsumerRequest.ResolvedPattern.NONE,
+        Optional.ofNullable(body.topicPartitions()).map(ConsumerGroupHeartbeat::ownedPartitions));
   }
 
   private static Errors errorOf(ServiceError failure) {

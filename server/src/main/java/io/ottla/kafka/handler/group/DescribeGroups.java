@@ -108,7 +108,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
         .setGroupInstanceId(member.instanceId().orElse(null))
         .setClientId(member.clientId())
         .setClientHost(member.host())
-        .setMemberMetadata(ConsumerProtocolCodec.toArray(member.metadata()))
+        .setMemberMetadata(member.metadata().toBytes())
         .setMemberAssignment(ConsumerProtocolCodec.toArray(member.assignment()));
   }
 

@@ -10,9 +10,10 @@ public final class GroupApis {
 
   /** Returns the API definitions. */
   public static List<Api<?>> all() {
+    var fullGroups = new FullGroupLog();
     return List.of(
-        Api.of(ApiKeys.JOIN_GROUP, 0, 9, Api.MEDIUM_REQUEST_BYTES, new JoinGroup()),
-        Api.of(ApiKeys.SYNC_GROUP, 0, 5, Api.MEDIUM_REQUEST_BYTES, new SyncGroup()),
+        Api.of(ApiKeys.JOIN_GROUP, 0, 9, Api.MEDIUM_REQUEST_BYTES, new JoinGroup(fullGroups)),
+        Api.of(ApiKeys.SYNC_GROUP, 0, 5, Api.MEDIUM_REQUEST_BYTES, new SyncGroup(fullGroups)),
         Api.of(ApiKeys.HEARTBEAT, 0, 4, Api.SMALL_REQUEST_BYTES, new Heartbeat()),
         Api.of(ApiKeys.LEAVE_GROUP, 0, 5, Api.SMALL_REQUEST_BYTES, new LeaveGroup()),
         Api.of(ApiKeys.OFFSET_COMMIT, 2, 10, Api.MEDIUM_REQUEST_BYTES, new OffsetCommit()),
@@ -27,7 +28,7 @@ public final class GroupApis {
             0,
             1,
             Api.SMALL_REQUEST_BYTES,
-            new ConsumerGroupHeartbeat()),
+            new ConsumerGroupHeartbeat(fullGroups)),
         Api.ofListing(ApiKeys.CONSUMER_GROUP_DESCRIBE, 0, 1, new ConsumerGroupDescribe()));
   }
 }

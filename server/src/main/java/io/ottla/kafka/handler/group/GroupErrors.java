@@ -74,7 +74,8 @@ public final class GroupErrors {
       case REBALANCING -> Errors.REBALANCE_IN_PROGRESS;
       case INCONSISTENT_PROTOCOL -> Errors.INCONSISTENT_GROUP_PROTOCOL;
       case INVALID_SESSION_TIMEOUT -> Errors.INVALID_SESSION_TIMEOUT;
-      case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
+      case GROUP_FULL, TOO_MANY_MEMBERS, MEMBER_TOO_LARGE, SUBSCRIPTIONS_TOO_LARGE ->
+          Errors.GROUP_MAX_SIZE_REACHED;
       // Any error makes the client resend its full state.
       case FULL_HEARTBEAT_REQUIRED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
       case FENCED_EPOCH -> Errors.FENCED_MEMBER_EPOCH;

@@ -15,7 +15,7 @@ final class GroupSizes {
     if (group.classic().isPresent()) {
       for (var member : group.classic().get().members()) {
         budget.reserveElements(1);
-        budget.reserve((long) member.metadata().remaining() + member.assignment().remaining());
+        budget.reserve((long) member.metadata().sizeBytes() + member.assignment().remaining());
       }
       return;
     }

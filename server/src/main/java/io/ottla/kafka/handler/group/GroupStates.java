@@ -2,7 +2,6 @@ package io.ottla.kafka.handler.group;
 
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.state.group.classic.ClassicDescription;
-import io.ottla.state.group.model.GroupHeader;
 
 /** Maps group states and types to their Kafka names. Stateless. */
 final class GroupStates {
@@ -19,16 +18,18 @@ final class GroupStates {
 
   /** Returns the group type, {@link #CLASSIC} or {@link #CONSUMER}. */
   static String type(CoordinatedGroup group) {
-    return group
-            .persisted()
-            .header()
-            .filter(header -> header.protocol().equals(GroupHeader.CONSUMER))
-            .isPresent()
-        ? CONSUMER
-        : CLASSIC;
+    return group.consumer().isPresent() ? CONSUMER : CLASSIC;
   }
 
   static String state(CoordinatedGroup group) {
+    if (group.consumer().isPresent()) {
+      return switch (group.consumer().get()) {
+        case EMPTY -> "Empty";
+        case ASSIGNING -> "Assigning";
+        case RECONCILING -> "Reconciling";
+        case STABLE -> "Stable";
+      };
+    }
     if (group.classic().isEmpty()) {
       return group.persisted().hasActiveMembers() ? "Stable" : "Empty";
     }

@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
@@ -19,7 +20,10 @@ import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMe
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.JoinGroupResponse;
 
-/** Handles JoinGroup. Blocks until all members have joined. Stateless. */
+/**
+ * Handles JoinGroup. The response waits until all members have joined, and the request's memory is
+ * released meanwhile, because all members of a group wait at once. Thread-safe.
+ */
 final class JoinGroup implements Handler<JoinGroupRequestData> {
   /** The first version in which a new member obtains its id before joining (KIP-394). */
   private static final short MEMBER_ID_REQUIRED_VERSION = 4;
@@ -33,30 +37,46 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
   /** Maximum stored length of a client id. */
   private static final int MAX_NAME_CHARS = 249;
 
+  /**
+   * The part of a client's request memory that a group's subscriptions may take. The response to
+   * the leader holds them twice, as fields and in serialized form.
+   */
+  private static final int SUBSCRIPTION_SIXTEENTHS = 7;
+
+  private final FullGroupLog fullGroups;
+
+  JoinGroup(FullGroupLog fullGroups) {
+    this.fullGroups = fullGroups;
+  }
+
   @Override
-  public Response handle(Call<JoinGroupRequestData> call) throws InterruptedException {
-    JoinGroupRequestData body = call.body();
-    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), body.groupId());
+  public Response handle(Call<JoinGroupRequestData> call) {
+    short version = call.version();
+    String group = call.body().groupId();
+    String memberId = call.body().memberId();
+    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), group);
     if (coordinatorError.isPresent()) {
-      return new Response.Ready(
-          new JoinGroupResponse(
-              errorResponse(call, coordinatorError.get(), body.memberId()), call.version()));
+      return errorResponse(version, coordinatorError.get(), memberId);
     }
     ClassicRequest.Join request = toJoinRequest(call);
-    var result =
+    String newMemberId = request.newMemberId();
+    RequestBudget budget = call.budget();
+    var reply =
         call.services().groupMembership(call.permissions()).join(call.broker().cluster(), request);
-    return new Response.Ready(
-        new JoinGroupResponse(
-            GroupErrors.value(result)
-                .map(joined -> successResponse(call, joined))
-                .orElseGet(
-                    () -> {
-                      Errors error = GroupErrors.of(result);
-                      boolean needsMemberId = error == Errors.MEMBER_ID_REQUIRED;
-                      return errorResponse(
-                          call, error, needsMemberId ? request.newMemberId() : body.memberId());
-                    }),
-            call.version()));
+    return new Response.Detached(
+        () -> {
+          var result = reply.await();
+          fullGroups.report(group, result);
+          Errors error = GroupErrors.of(result);
+          return GroupErrors.value(result)
+              .map(joined -> successResponse(version, budget, joined))
+              .orElseGet(
+                  () ->
+                      errorResponse(
+                          version,
+                          error,
+                          error == Errors.MEMBER_ID_REQUIRED ? newMemberId : memberId));
+        });
   }
 
   private static ClassicRequest.Join toJoinRequest(Call<JoinGroupRequestData> call) {
@@ -83,7 +103,8 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
         new JoiningClient(
             clientId, host(call.client()), body.sessionTimeoutMs(), rebalanceTimeoutMs),
         body.protocolType(),
-        protocols);
+        protocols,
+        call.budget().limitBytes() / 16 * SUBSCRIPTION_SIXTEENTHS);
   }
 
   /** Truncates a client id or instance id to the maximum stored length. */
@@ -96,17 +117,17 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
     return "/" + client.address().getHostAddress();
   }
 
-  private static JoinGroupResponseData successResponse(
-      Call<JoinGroupRequestData> call, JoinResult joined) {
+  private static Response successResponse(short version, RequestBudget budget, JoinResult joined) {
     boolean isLeader = joined.leaderId().equals(joined.memberId());
     boolean skipAssignment = joined.skipAssignment() && isLeader;
     // Older versions have no skip flag, so keep the assignment by treating the leader as a
     // follower.
-    boolean hideLeadership = skipAssignment && call.version() < SKIP_ASSIGNMENT_VERSION;
+    boolean hideLeadership = skipAssignment && version < SKIP_ASSIGNMENT_VERSION;
     List<JoinGroupResponseMember> members = new ArrayList<>();
     if (!hideLeadership) {
-      call.budget().reserveElements(joined.members().size());
-      joined.members().forEach(peer -> call.budget().reserve(peer.metadata().remaining()));
+      budget.reserveElements(joined.members().size());
+      budget.reserve(
+          joined.members().stream().mapToLong(peer -> peer.metadata().sizeBytes()).sum());
       joined
           .members()
           .forEach(
@@ -115,23 +136,26 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
                       new JoinGroupResponseMember()
                           .setMemberId(peer.memberId())
                           .setGroupInstanceId(peer.instanceId().orElse(null))
-                          .setMetadata(ConsumerProtocolCodec.toArray(peer.metadata()))));
+                          .setMetadata(peer.metadata().toBytes())));
     }
-    return new JoinGroupResponseData()
-        .setGenerationId(joined.generation())
-        .setProtocolType(joined.protocolType())
-        .setProtocolName(joined.protocolName())
-        .setLeader(hideLeadership ? "" : joined.leaderId())
-        .setSkipAssignment(skipAssignment && !hideLeadership)
-        .setMemberId(joined.memberId())
-        .setMembers(members);
+    var response =
+        new JoinGroupResponseData()
+            .setGenerationId(joined.generation())
+            .setProtocolType(joined.protocolType())
+            .setProtocolName(joined.protocolName())
+            .setLeader(hideLeadership ? "" : joined.leaderId())
+            .setSkipAssignment(skipAssignment && !hideLeadership)
+            .setMemberId(joined.memberId())
+            .setMembers(members);
+    return new Response.Ready(new JoinGroupResponse(response, version));
   }
 
-  private static JoinGroupResponseData errorResponse(
-      Call<JoinGroupRequestData> call, Errors error, String memberId) {
-    return new JoinGroupResponseData()
-        .setErrorCode(error.code())
-        .setProtocolName(call.version() >= NULLABLE_PROTOCOL_VERSION ? null : "")
-        .setMemberId(memberId);
+  private static Response errorResponse(short version, Errors error, String memberId) {
+    var response =
+        new JoinGroupResponseData()
+            .setErrorCode(error.code())
+            .setProtocolName(version >= NULLABLE_PROTOCOL_VERSION ? null : "")
+            .setMemberId(memberId);
+    return new Response.Ready(new JoinGroupResponse(response, version));
   }
 }

@@ -19,9 +19,16 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.SyncGroupResponse;
 
 /**
- * Handles SyncGroup. Blocks until the group leader has provided the member's assignment. Stateless.
+ * Handles SyncGroup. Blocks until the group leader has provided the member's assignment.
+ * Thread-safe.
  */
 final class SyncGroup implements Handler<SyncGroupRequestData> {
+  private final FullGroupLog fullGroups;
+
+  SyncGroup(FullGroupLog fullGroups) {
+    this.fullGroups = fullGroups;
+  }
+
   @Override
   public Response handle(Call<SyncGroupRequestData> call) throws InterruptedException {
     SyncGroupRequestData body = call.body();
@@ -51,6 +58,7 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
             assignments);
     var result =
         call.services().groupMembership(call.permissions()).sync(call.broker().cluster(), request);
+    fullGroups.report(body.groupId(), result);
     return new Response.Ready(
         new SyncGroupResponse(
             GroupErrors.value(result)

@@ -12,12 +12,15 @@ import io.ottla.security.audit.OperationType;
 import io.ottla.service.consumer.DeleteGroup;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.state.group.ConsumerDescription;
 import io.ottla.state.group.classic.ClassicDescription;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.Member;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -54,33 +57,58 @@ public final class CoordinatedGroups {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, cluster.dataGroup(dataGroup));
     return runtime
         .decide(context -> context.classic().describeAll(context.nowMs()))
-        .then(granted -> ServiceResult.ok(list(cluster, runtime, granted.value())));
+        .then(granted -> list(cluster, runtime, granted.value()));
   }
 
-  private List<CoordinatedGroup> list(
+  private ServiceResult<List<CoordinatedGroup>> list(
       ServingCluster cluster,
       CoordinatorRuntime runtime,
       SortedMap<String, ClassicDescription> classic) {
-    SortedMap<String, CoordinatedGroup> groupsByName = new TreeMap<>();
-    classic.forEach(
-        (name, description) ->
-            groupsByName.put(
-                name, new CoordinatedGroup(Group.empty(name), Optional.of(description))));
+    SortedMap<String, Group> persisted = new TreeMap<>();
+    classic.keySet().forEach(name -> persisted.put(name, Group.empty(name)));
     runtime
         .groups()
         .map(GroupView::groups)
         .orElse(List.of())
-        .forEach(
-            group -> groupsByName.put(group.name(), combine(group, classic.get(group.name()))));
+        .forEach(group -> persisted.put(group.name(), group));
     AuthorizationContext authorization = describeResolver.authorization();
-    return groupsByName.values().stream()
-        .filter(group -> !group.isAbsent())
-        .filter(group -> authorization.allowsGroup(cluster, group.persisted().name()))
-        .filter(group -> group.persisted().isListed())
-        .toList();
+    persisted.keySet().removeIf(name -> !authorization.allowsGroup(cluster, name));
+    return combine(runtime, persisted.values(), classic)
+        .map(
+            groups ->
+                groups.stream()
+                    .filter(group -> !group.isAbsent() && group.persisted().isListed())
+                    .toList());
   }
 
-  private static CoordinatedGroup combine(Group persisted, @Nullable ClassicDescription classic) {
+  /** Adds the state that only the coordinator's memory has. */
+  private static ServiceResult<List<CoordinatedGroup>> combine(
+      CoordinatorRuntime runtime,
+      Collection<Group> groups,
+      Map<String, ClassicDescription> classic) {
+    List<String> names = groups.stream().map(Group::name).toList();
+    return runtime
+        .decide(context -> context.coordinators().consumer().describe(names, context.topics()))
+        .map(
+            granted ->
+                groups.stream()
+                    .map(
+                        group ->
+                            combine(
+                                group,
+                                classic.get(group.name()),
+                                granted.value().get(group.name())))
+                    .toList());
+  }
+
+  private static CoordinatedGroup combine(
+      Group persisted,
+      @Nullable ClassicDescription classic,
+      @Nullable ConsumerDescription consumer) {
+    if (consumer != null) {
+      return new CoordinatedGroup(
+          consumer.group(), Optional.empty(), Optional.of(consumer.phase()));
+    }
     boolean isClassic =
         persisted
                 .header()
@@ -89,7 +117,7 @@ public final class CoordinatedGroups {
                 .isPresent()
             || persisted.header().isEmpty();
     return new CoordinatedGroup(
-        persisted, isClassic ? Optional.ofNullable(classic) : Optional.empty());
+        persisted, isClassic ? Optional.ofNullable(classic) : Optional.empty(), Optional.empty());
   }
 
   /**
@@ -108,13 +136,20 @@ public final class CoordinatedGroups {
             granted -> {
               Group persisted =
                   runtime.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
-              CoordinatedGroup group = combine(redactMembers(cluster, persisted), granted.value());
-              return group.isAbsent()
-                  ? ServiceResult.rejected(
-                      ErrorCode.GROUP_NOT_FOUND,
-                      "group " + ServiceError.abbreviate(name) + " does not exist")
-                  : ServiceResult.ok(group);
-            });
+              return combine(runtime, List.of(persisted), Map.of(name, granted.value()));
+            })
+        .map(List::getFirst)
+        .then(
+            group ->
+                group.isAbsent()
+                    ? ServiceResult.rejected(
+                        ErrorCode.GROUP_NOT_FOUND,
+                        "group " + ServiceError.abbreviate(name) + " does not exist")
+                    : ServiceResult.ok(
+                        new CoordinatedGroup(
+                            redactMembers(cluster, group.persisted()),
+                            group.classic(),
+                            group.consumer())));
   }
 
   /** Returns the group without the member details that the principal may not see. */

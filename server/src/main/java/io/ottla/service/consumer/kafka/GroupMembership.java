@@ -65,20 +65,31 @@ public final class GroupMembership {
   }
 
   /**
-   * Handles JoinGroup. Blocks until the join phase of the rebalance completes.
-   *
-   * @throws InterruptedException if the server is shutting down
+   * The reply to a request that may have to wait for other members. It does not keep the request.
    */
-  public ServiceResult<KafkaGroupReply<JoinResult>> join(
-      ServingCluster cluster, ClassicRequest.Join request) throws InterruptedException {
+  @FunctionalInterface
+  public interface PendingReply<T> {
+    /**
+     * Blocks until the reply is available.
+     *
+     * @throws InterruptedException if the server is shutting down
+     */
+    ServiceResult<KafkaGroupReply<T>> await() throws InterruptedException;
+  }
+
+  /** Handles JoinGroup. The reply is available once the join phase of the rebalance completes. */
+  public PendingReply<JoinResult> join(ServingCluster cluster, ClassicRequest.Join request) {
     List<String> topics =
-        request.protocols().stream().flatMap(protocol -> protocol.topics().stream()).toList();
+        request.protocols().stream()
+            .flatMap(protocol -> protocol.topics().stream())
+            .distinct()
+            .toList();
     Optional<ServiceError> error =
         validateSubscription(cluster, request.group(), topics)
             .or(() -> authorizeMembers(cluster, request.group(), List.of(request.member())));
     return error.isPresent()
-        ? ServiceResult.rejected(error.get())
-        : decideAndAwait(
+        ? () -> ServiceResult.rejected(error.get())
+        : begin(
             cluster,
             request,
             context -> context.classic().join(request, context.topics(), context.nowMs()),
@@ -96,12 +107,13 @@ public final class GroupMembership {
     Optional<ServiceError> forbidden = authorizeGroup(cluster, request);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
-        : decideAndAwait(
-            cluster,
-            request,
-            context -> context.classic().sync(request, context.topics(), context.nowMs()),
-            (context, ticket) ->
-                context.classic().pollSync(ticket, context.topics(), context.nowMs()));
+        : begin(
+                cluster,
+                request,
+                context -> context.classic().sync(request, context.topics(), context.nowMs()),
+                (context, ticket) ->
+                    context.classic().pollSync(ticket, context.topics(), context.nowMs()))
+            .await();
   }
 
   /** Handles a heartbeat of the classic protocol, which renews the member's session. */
@@ -168,7 +180,7 @@ public final class GroupMembership {
     return decide(
         cluster,
         request,
-        context -> context.classic().leave(request, context.topics(), context.nowMs()));
+        context -> context.coordinators().leave(request, context.topics(), context.nowMs()));
   }
 
   private <T> ServiceResult<KafkaGroupReply<T>> decide(
@@ -255,22 +267,21 @@ public final class GroupMembership {
         : Optional.empty();
   }
 
-  /** Runs an operation on the coordinator, and blocks while its result depends on other members. */
-  private <T> ServiceResult<KafkaGroupReply<T>> decideAndAwait(
+  /** Runs an operation on the coordinator, whose result may depend on other members. */
+  private <T> PendingReply<T> begin(
       ServingCluster cluster,
       ClassicRequest request,
       Function<DecisionContext, Decision<KafkaGroupReply<T>>> operation,
-      BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> checkCompletion)
-      throws InterruptedException {
+      BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> checkCompletion) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, request.group());
     return switch (runtime.decideFor(resolver.authorization().owner(), operation)) {
       case ServiceResult.Rejected<GrantedValue<KafkaGroupReply<T>>>(ServiceError error) ->
-          ServiceResult.rejected(error);
+          () -> ServiceResult.rejected(error);
       case ServiceResult.Ok<GrantedValue<KafkaGroupReply<T>>>(
               GrantedValue<KafkaGroupReply<T>> granted) ->
           granted.value() instanceof Waiting<T>(Ticket ticket, long _)
-              ? awaitCompletion(cluster, runtime, granted, ticket, checkCompletion)
-              : ServiceResult.ok(granted.value());
+              ? () -> awaitCompletion(cluster, runtime, granted, ticket, checkCompletion)
+              : () -> ServiceResult.ok(granted.value());
     };
   }
 

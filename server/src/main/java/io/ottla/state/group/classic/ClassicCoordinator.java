@@ -40,8 +40,8 @@ import java.util.function.LongUnaryOperator;
  * instance lives until that partition's leader changes.
  *
  * <p>Membership is kept in memory. A generation is persisted before any client sees it, and its
- * members are persisted together once the group leader has assigned the partitions. A new
- * coordinator therefore never reuses a generation, and resumes from the last complete one.
+ * members are persisted once the group leader has assigned the partitions. A new coordinator
+ * therefore never reuses a generation, and resumes from the last complete one.
  *
  * <p>Protocol errors are returned as {@link KafkaGroupReply} values, because they are largely part
  * of normal operation. If the log rejects a decision's records, all in-memory state is discarded
@@ -107,18 +107,9 @@ public final class ClassicCoordinator {
     ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     boolean isFirstSync = group.phase() == Phase.SYNCING;
     KafkaGroupReply<SyncResult> reply =
-        ClassicLimits.trimToFit(request.assignments(), group)
-            .map(
-                assignments ->
-                    new ClassicRequest.Sync(
-                        request.group(),
-                        request.member(),
-                        request.generation(),
-                        request.protocolType(),
-                        request.protocolName(),
-                        assignments))
-            .map(trimmedRequest -> group.sync(trimmedRequest, nowMs))
-            .orElseGet(() -> KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL));
+        ClassicLimits.allowsAssignments(request)
+            ? group.sync(request, nowMs)
+            : KafkaGroupReply.rejected(KafkaGroupError.MEMBER_TOO_LARGE);
     if (isFirstSync && reply instanceof Ready<?> && !hasMemoryForRecords(group, topics, nowMs)) {
       // As after a rollback, the members find the stored state, and have to rejoin.
       pendingWakeups.addAll(group.drainWakeups());
@@ -169,6 +160,17 @@ public final class ClassicCoordinator {
    */
   public Decision<KafkaGroupReply<Acknowledged>> commit(
       ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
+    return commit(request, /* isTransactional= */ false, topics, nowMs);
+  }
+
+  /** Checks that the sender of a request without offsets may commit in a transaction. */
+  public Decision<KafkaGroupReply<Acknowledged>> validateTransactionalCommit(
+      ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
+    return commit(request, /* isTransactional= */ true, topics, nowMs);
+  }
+
+  private Decision<KafkaGroupReply<Acknowledged>> commit(
+      ClassicRequest.Commit request, boolean isTransactional, ExistingTopics topics, long nowMs) {
     GroupDraft draft = groups.draft(request.group());
     ClassicGroup group = loadAndExpire(draft, topics, nowMs);
     boolean isStandaloneCommit = request.generation() < 0 && !isActive(draft.group(), group);
@@ -178,7 +180,7 @@ public final class ClassicCoordinator {
     } else if (draft.group().isEmpty() && group.isUnused()) {
       error = Optional.of(KafkaGroupError.UNKNOWN_GROUP);
     } else {
-      error = group.validateCommit(request.member(), request.generation(), nowMs);
+      error = group.validateCommit(request.member(), request.generation(), isTransactional, nowMs);
     }
     if (error.isPresent()) {
       return decide(draft, group, topics, nowMs, KafkaGroupReply.rejected(error.get()));

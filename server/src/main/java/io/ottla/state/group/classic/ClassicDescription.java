@@ -9,7 +9,8 @@ import java.util.Optional;
  *
  * @param protocolType the protocol type, such as {@code consumer}; empty if the group never had
  *     members
- * @param protocolName the protocol selected for the current generation; empty if there is none
+ * @param protocolName the protocol selected for the current generation; empty unless the group is
+ *     stable
  */
 public record ClassicDescription(
     Phase phase, String protocolType, String protocolName, List<DescribedMember> members) {
@@ -32,7 +33,8 @@ public record ClassicDescription(
   /**
    * A member of the group.
    *
-   * @param metadata the member's metadata for the selected protocol
+   * @param metadata the member's metadata for the selected protocol; empty unless the group is
+   *     stable
    * @param assignment the serialized assignment from the group leader
    */
   public record DescribedMember(
@@ -40,14 +42,15 @@ public record ClassicDescription(
       Optional<String> instanceId,
       String clientId,
       String host,
-      ByteBuffer metadata,
+      ProtocolMetadata metadata,
       ByteBuffer assignment) {}
 
   static ClassicDescription of(ClassicGroup group) {
+    String protocol = group.phase() == Phase.STABLE ? group.protocolName() : "";
     return new ClassicDescription(
         group.phase(),
         group.protocolType(),
-        group.protocolName(),
+        protocol,
         group.members().stream()
             .map(
                 member ->
@@ -56,7 +59,7 @@ public record ClassicDescription(
                         member.instanceId(),
                         member.client().clientId(),
                         member.client().host(),
-                        member.metadata(group.protocolName()),
+                        member.metadata(protocol),
                         member.assignment().bytes()))
             .toList());
   }

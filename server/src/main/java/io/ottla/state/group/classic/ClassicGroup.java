@@ -244,7 +244,12 @@ final class ClassicGroup {
     RequestingMember requester = request.member();
     String id = requester.memberId().isEmpty() ? request.newMemberId() : requester.memberId();
     ClassicMember member =
-        new ClassicMember(id, requester.instanceId(), request.client(), request.protocols(), nowMs);
+        new ClassicMember(
+            id,
+            requester.instanceId(),
+            request.client(),
+            members.share(request.protocols()),
+            nowMs);
     protocolType = request.protocolType();
     members.add(member);
     dirty = true;
@@ -254,7 +259,7 @@ final class ClassicGroup {
   private KafkaGroupReply<JoinResult> rejoin(
       ClassicMember member, ClassicRequest.Join request, long nowMs) {
     boolean unchanged = member.protocols().equals(request.protocols());
-    member.update(request.client(), request.protocols());
+    member.update(request.client(), members.share(request.protocols()));
     member.touch(nowMs);
     protocolType = request.protocolType();
     boolean canSkipRebalance =
@@ -480,15 +485,16 @@ final class ClassicGroup {
 
   /**
    * Returns an error if the member may not commit now. A commit from a current member also counts
-   * as a heartbeat.
+   * as a heartbeat. As in Kafka, only a transaction may commit in {@code SYNCING}, because a
+   * producer does not retry.
    */
   Optional<KafkaGroupError> validateCommit(
-      RequestingMember requester, int requestGeneration, long nowMs) {
+      RequestingMember requester, int requestGeneration, boolean isTransactional, long nowMs) {
     Optional<KafkaGroupError> error = validateMember(requester, requestGeneration);
     if (error.isEmpty()) {
       members.get(requester.memberId()).touch(nowMs);
     }
-    return error.isEmpty() && phase == Phase.SYNCING
+    return error.isEmpty() && phase == Phase.SYNCING && !isTransactional
         ? Optional.of(KafkaGroupError.REBALANCING)
         : error;
   }

@@ -1,15 +1,12 @@
 package io.ottla.state.group.classic;
 
-import io.ottla.state.group.classic.ClassicRequest.Assignment;
-import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.decision.GroupDraft;
-import java.util.HashMap;
+import io.ottla.state.group.model.TopicLists;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
-/** Limits on classic groups. The records of a generation must fit in one Raft entry. Stateless. */
+/** Limits on classic groups. Stateless. */
 final class ClassicLimits {
   /** Equal to Kafka's default {@code group.min.session.timeout.ms}. */
   static final long MIN_SESSION_TIMEOUT_MS = 6_000;
@@ -23,14 +20,11 @@ final class ClassicLimits {
   /** The most protocols of a member. Selecting the group's protocol takes quadratic time. */
   static final int MAX_PROTOCOLS = 100;
 
-  /** The maximum total size of the protocol metadata of a group's members. */
-  static final long MAX_METADATA_BYTES = 768 * 1024;
-
-  /** The maximum total size of a generation's records. */
-  static final long MAX_RECORD_BYTES = 3_000_000;
-
-  private static final int MEMBER_BYTES = 1_024;
-  private static final int PARTITION_BYTES = 160;
+  /**
+   * The maximum size of a member's protocols, and that of its assignment. Its record then fits in
+   * one Raft entry.
+   */
+  static final long MAX_MEMBER_BYTES = 768 * 1024;
 
   private ClassicLimits() {}
 
@@ -52,62 +46,48 @@ final class ClassicLimits {
             .flatMap(group::staticMember)
             .map(ClassicMember::id)
             .orElse(request.member().memberId());
-    boolean isNew = group.member(id).isEmpty();
-    long bytes = request.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
+    if (group.member(id).isEmpty() && !group.isPendingMember(id) && group.size() >= MAX_MEMBERS) {
+      return Optional.of(KafkaGroupError.TOO_MANY_MEMBERS);
+    }
+    if (request.protocols().stream().mapToLong(ClassicLimits::sizeBytes).sum() > MAX_MEMBER_BYTES) {
+      return Optional.of(KafkaGroupError.MEMBER_TOO_LARGE);
+    }
+    List<ClassicMember> others =
+        group.members().stream().filter(member -> !member.id().equals(id)).toList();
+    long subscriptionBytes =
+        largestBytes(request.protocols())
+            + others.stream().mapToLong(member -> largestBytes(member.protocols())).sum();
+    if (subscriptionBytes > request.maxSubscriptionBytes()) {
+      return Optional.of(KafkaGroupError.SUBSCRIPTIONS_TOO_LARGE);
+    }
+    TopicLists topicLists = ClassicMembers.topicListsOf(others);
+    request.protocols().forEach(protocol -> topicLists.share(protocol.topics()));
     long growthBytes =
         ClassicMember.joiningHeapBytes(request.member().instanceId(), request.protocols())
+            - group.member(id).map(ClassicMember::unassignedHeapBytes).orElse(0L)
+            + ClassicMembers.heapBytes(topicLists)
+            - ClassicMembers.heapBytes(ClassicMembers.topicListsOf(group.members()))
             + ClassicRecords.maxHeapBytes(request.protocolType())
             - ClassicRecords.maxHeapBytes(group.protocolType());
-    for (ClassicMember member : group.members()) {
-      if (member.id().equals(id)) {
-        growthBytes -= member.unassignedHeapBytes();
-      } else {
-        bytes += member.protocols().stream().mapToLong(ClassicLimits::metadataBytes).sum();
-      }
-    }
-    return (isNew && !group.isPendingMember(id) && group.size() >= MAX_MEMBERS)
-            || bytes > MAX_METADATA_BYTES
-            || draft.checkGrowth(growthBytes).isPresent()
-        ? Optional.of(KafkaGroupError.GROUP_FULL)
-        : Optional.empty();
+    return draft.checkGrowth(growthBytes).map(_ -> KafkaGroupError.GROUP_FULL);
   }
 
-  private static long metadataBytes(Protocol protocol) {
-    return (long) protocol.name().length() + protocol.metadata().remaining();
+  private static long sizeBytes(Protocol protocol) {
+    return ClassicRecords.maxHeapBytes(protocol.name()) + protocol.metadata().sizeBytes();
   }
 
-  /**
-   * Fits the assignments into {@link #MAX_RECORD_BYTES}, if necessary by dropping the decoded
-   * partition lists, which are only used for display.
-   *
-   * @return the assignments to persist, or empty if they are too large even without those lists
-   */
-  static Optional<Map<String, Assignment>> trimToFit(
-      Map<String, Assignment> assignments, ClassicGroup group) {
+  /** The leader receives each member's metadata for one protocol, which is not selected yet. */
+  private static long largestBytes(List<Protocol> protocols) {
     long bytes = 0;
-    for (ClassicMember member : group.members()) {
-      bytes += MEMBER_BYTES;
-      for (Protocol protocol : member.protocols()) {
-        bytes += 3 * metadataBytes(protocol) / 2;
-        bytes += protocol.topics().stream().mapToLong(topic -> topic.length() + 3).sum();
-      }
+    for (Protocol protocol : protocols) {
+      bytes = Math.max(bytes, protocol.metadata().sizeBytes());
     }
-    long partitionListBytes = 0;
-    for (Assignment assignment : assignments.values()) {
-      bytes += 3L * assignment.bytes().remaining() / 2;
-      for (NamedTopicPartition partition : assignment.partitions()) {
-        partitionListBytes += PARTITION_BYTES + partition.topic().length();
-      }
-    }
-    if (bytes > MAX_RECORD_BYTES) {
-      return Optional.empty();
-    }
-    if (bytes + partitionListBytes <= MAX_RECORD_BYTES) {
-      return Optional.of(assignments);
-    }
-    Map<String, Assignment> trimmed = new HashMap<>();
-    assignments.forEach(
-        (id, assignment) -> trimmed.put(id, new Assignment(assignment.bytes(), List.of())));
-    return Optional.of(trimmed);
+    return bytes;
+  }
+
+  /** Returns whether no member's assignment is too large. */
+  static boolean allowsAssignments(ClassicRequest.Sync request) {
+    return request.assignments().values().stream()
+        .allMatch(assignment -> assignment.bytes().remaining() <= MAX_MEMBER_BYTES);
   }
 }

@@ -6,7 +6,6 @@ import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
 import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
@@ -79,17 +78,14 @@ final class ClassicMember {
     return protocols.stream().anyMatch(candidate -> candidate.name().equals(protocol));
   }
 
-  /**
-   * Returns the member's metadata for a protocol, or an empty buffer if it does not support the
-   * protocol.
-   */
-  ByteBuffer metadata(String protocol) {
-    return findProtocol(protocol).map(Protocol::metadata).orElse(Assignment.NONE.bytes());
+  /** Returns the member's metadata for a protocol, which is empty if it does not support it. */
+  ProtocolMetadata metadata(String protocol) {
+    return findProtocol(protocol).map(Protocol::metadata).orElse(ProtocolMetadata.NONE);
   }
 
   /** Returns the topics that the member subscribes to under a protocol. */
   List<String> topics(String protocol) {
-    return findProtocol(protocol).map(Protocol::topics).orElse(List.of());
+    return metadata(protocol).topics();
   }
 
   private Optional<Protocol> findProtocol(String protocol) {
@@ -159,7 +155,7 @@ final class ClassicMember {
     joinResult = Optional.empty();
   }
 
-  /** Returns an upper estimate of the member's heap usage. */
+  /** Returns an upper estimate of the member's heap usage, without its lists of topics. */
   long heapBytes() {
     return unassignedHeapBytes()
         + assignment.bytes().remaining()
@@ -175,8 +171,8 @@ final class ClassicMember {
   static long joiningHeapBytes(Optional<String> instanceId, List<Protocol> protocols) {
     long bytes = OVERHEAD_BYTES + 2L * instanceId.map(String::length).orElse(0);
     for (Protocol protocol : protocols) {
-      bytes += 128 + ClassicRecords.maxHeapBytes(protocol.name()) + protocol.metadata().remaining();
-      bytes += protocol.topics().stream().mapToLong(topic -> 64L + topic.length()).sum();
+      bytes += 128 + ClassicRecords.maxHeapBytes(protocol.name());
+      bytes += protocol.metadata().unsharedBytes();
     }
     return bytes;
   }

@@ -1,8 +1,10 @@
 package io.ottla.state.group.classic;
 
 import io.ottla.state.group.classic.ClassicMember.AwaitedResponse;
+import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.classic.KafkaGroupReply.MemberMetadata;
+import io.ottla.state.group.model.TopicLists;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -125,14 +127,14 @@ final class ClassicMembers {
   String selectProtocol() {
     List<String> candidates =
         byId.values().iterator().next().protocols().stream()
-            .map(ClassicRequest.Protocol::name)
+            .map(Protocol::name)
             .filter(
                 protocol -> byId.values().stream().allMatch(member -> member.supports(protocol)))
             .toList();
     Map<String, Integer> votes = new LinkedHashMap<>();
     for (ClassicMember member : byId.values()) {
       member.protocols().stream()
-          .map(ClassicRequest.Protocol::name)
+          .map(Protocol::name)
           .filter(candidates::contains)
           .findFirst()
           .ifPresent(protocol -> votes.merge(protocol, 1, Integer::sum));
@@ -160,7 +162,31 @@ final class ClassicMembers {
         .orElse(0);
   }
 
+  /** Returns the protocols with the instances of their lists of topics that members already use. */
+  List<Protocol> share(List<Protocol> protocols) {
+    TopicLists lists = topicListsOf(byId.values());
+    return protocols.stream()
+        .map(protocol -> new Protocol(protocol.name(), protocol.metadata().sharedThrough(lists)))
+        .toList();
+  }
+
+  static TopicLists topicListsOf(Collection<ClassicMember> members) {
+    TopicLists lists = new TopicLists();
+    for (ClassicMember member : members) {
+      member.protocols().forEach(protocol -> lists.share(protocol.topics()));
+    }
+    return lists;
+  }
+
+  static long heapBytes(TopicLists lists) {
+    return lists.distinct().stream()
+        .flatMap(List::stream)
+        .mapToLong(topic -> 64L + topic.length())
+        .sum();
+  }
+
   long heapBytes() {
-    return byId.values().stream().mapToLong(ClassicMember::heapBytes).sum();
+    return heapBytes(topicListsOf(byId.values()))
+        + byId.values().stream().mapToLong(ClassicMember::heapBytes).sum();
   }
 }

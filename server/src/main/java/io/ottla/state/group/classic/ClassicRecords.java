@@ -12,10 +12,12 @@ import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.GroupHeader.GroupTopic;
 import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupSize;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.Member.Subscription;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.group.model.TopicLists;
 import io.ottla.state.group.model.TopicPartition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -42,15 +44,17 @@ import tools.jackson.databind.node.ObjectNode;
  *           "complete":true}
  * member:  {"client_id":"app-1","host":"/127.0.0.1","instance_id":"a",
  *           "rebalance_timeout_ms":300000,"assignment":"<base64>",
- *           "protocols":[{"name":"range","metadata":"<base64>"}]}
+ *           "protocols":[{"name":"range","size":<bytes>,"rest":"<base64>"[,"order":"<base64>"]}]}
  * }</pre>
  *
- * <p>All of a member's protocols are stored, not just the selected one. Otherwise, after a
- * coordinator change, a new member that supports only one of the others could not join.
+ * <p>The fields of a protocol are those of {@link ProtocolMetadata}, whose topics are the member's.
+ * All of a member's protocols are stored, not just the selected one. Otherwise, after a coordinator
+ * change, a new member that supports only one of the others could not join.
  *
  * <p>The group record holds the latest generation issued. The member records are from the last
  * generation for which the leader sent an assignment. {@code complete} is true if these generations
- * are the same and no member has left since. If it is false, the members must rejoin.
+ * are the same and no member has left since. If it is false, the members must rejoin. The group
+ * record is written last, because a generation's records may need several Raft entries.
  */
 final class ClassicRecords {
   private static final JsonMapper JSON = new JsonMapper();
@@ -72,10 +76,6 @@ final class ClassicRecords {
         records.add(new GroupRecord.MemberRemoved(stored.name(), id));
       }
     }
-    GroupHeader header = toHeader(draft, group, topics, nowMs);
-    if (!Optional.of(header).equals(stored.header())) {
-      records.add(new GroupRecord.GroupSet(stored.name(), header));
-    }
     if (group.phase() == Phase.STABLE) {
       for (ClassicMember member : group.members()) {
         Member updated = toStoredMember(stored, group, member, topics, nowMs);
@@ -83,6 +83,10 @@ final class ClassicRecords {
           records.add(new GroupRecord.MemberSet(stored.name(), updated));
         }
       }
+    }
+    GroupHeader header = toHeader(draft, group, topics, nowMs);
+    if (!Optional.of(header).equals(stored.header())) {
+      records.add(new GroupRecord.GroupSet(stored.name(), header));
     }
     draft.addAll(records);
   }
@@ -120,8 +124,10 @@ final class ClassicRecords {
       Group stored, GroupHeader previous, ClassicGroup group, ExistingTopics topics) {
     SortedMap<UUID, GroupTopic> groupTopics = new TreeMap<>(previous.topics());
     groupTopics.keySet().removeIf(id -> topics.isAuthoritative() && topics.findById(id).isEmpty());
-    group.members().stream()
-        .flatMap(member -> member.topics(group.protocolName()).stream())
+    TopicLists subscribed = new TopicLists();
+    group.members().forEach(member -> subscribed.share(member.topics(group.protocolName())));
+    subscribed.distinct().stream()
+        .flatMap(List::stream)
         .distinct()
         .map(topics::findByName)
         .flatMap(Optional::stream)
@@ -162,10 +168,10 @@ final class ClassicRecords {
         .put("assignment", encodeBase64(member.assignment().bytes()));
     ArrayNode protocols = metadata.putArray("protocols");
     for (Protocol protocol : member.protocols()) {
-      protocols
-          .addObject()
-          .put("name", protocol.name())
-          .put("metadata", encodeBase64(protocol.metadata()));
+      ProtocolMetadata bytes = protocol.metadata();
+      ObjectNode entry = protocols.addObject().put("name", protocol.name());
+      entry.put("size", bytes.sizeBytes()).put("rest", encodeBase64(bytes.rest()));
+      bytes.order().ifPresent(order -> entry.put("order", encodeBase64(order)));
     }
     SortedMap<TopicPartition, Ownership> owned = new TreeMap<>();
     for (NamedTopicPartition partition : member.assignment().partitions()) {
@@ -179,19 +185,24 @@ final class ClassicRecords {
                       new TopicPartition(layout.id(), partition.partition()),
                       new Ownership(layout.name(), group.generation(), false)));
     }
-    return new Member(
-        member.id(),
-        GroupHeader.CLASSIC,
-        new Subscription(
-            member.topics(group.protocolName()),
-            StartFrom.LATEST,
-            member.client().sessionTimeoutMs(),
-            false),
-        true,
-        stored.member(member.id()).map(Member::sinceMs).orElse(nowMs),
-        owned,
-        metadata.toString(),
-        Map.of());
+    Member complete =
+        new Member(
+            member.id(),
+            GroupHeader.CLASSIC,
+            new Subscription(
+                member.topics(group.protocolName()),
+                StartFrom.LATEST,
+                member.client().sessionTimeoutMs(),
+                false),
+            true,
+            stored.member(member.id()).map(Member::sinceMs).orElse(nowMs),
+            owned,
+            metadata.toString(),
+            Map.of());
+    // The member gets its assignment from the bytes, so it can do without the decoded partitions.
+    return GroupSize.fitsRecordLimit(new GroupRecord.MemberSet(stored.name(), complete))
+        ? complete
+        : complete.withOwned(new TreeMap<>());
   }
 
   /**
@@ -237,7 +248,13 @@ final class ClassicRecords {
     List<Protocol> protocols = new ArrayList<>();
     for (JsonNode protocol : metadata.path("protocols")) {
       String name = protocol.path("name").stringValue("");
-      protocols.add(new Protocol(name, decodeBase64(protocol, "metadata"), subscription.topics()));
+      var bytes =
+          new ProtocolMetadata(
+              subscription.topics(),
+              decodeBase64(protocol, "rest"),
+              protocol.optional("order").map(_ -> decodeBase64(protocol, "order")),
+              protocol.path("size").intValue(0));
+      protocols.add(new Protocol(name, bytes));
     }
     Optional<String> instanceId =
         Optional.ofNullable(metadata.path("instance_id").stringValue(null));

@@ -42,13 +42,19 @@ public sealed interface ClassicRequest {
   /**
    * An assignment protocol that a member supports, such as {@code range}.
    *
-   * @param metadata opaque bytes that are passed to the group leader
-   * @param topics the subscribed topics decoded from the metadata; empty if the member is not a
-   *     consumer
+   * @param metadata the bytes that are passed to the group leader
    */
-  record Protocol(String name, ByteBuffer metadata, List<String> topics) {
-    public Protocol {
-      topics = List.copyOf(topics);
+  record Protocol(String name, ProtocolMetadata metadata) {
+    /** Creates a protocol; see {@link ProtocolMetadata#of}. */
+    public Protocol(String name, ByteBuffer metadata, List<String> topics) {
+      this(name, ProtocolMetadata.of(metadata, topics));
+    }
+
+    /**
+     * Returns the subscribed topics, sorted and distinct; empty if the member is not a consumer.
+     */
+    public List<String> topics() {
+      return metadata.topics();
     }
   }
 
@@ -87,6 +93,7 @@ public sealed interface ClassicRequest {
    * @param requireKnownMemberId whether a new dynamic member must rejoin with its issued id before
    *     it is admitted (KIP-394)
    * @param protocols the supported protocols, in order of preference
+   * @param maxSubscriptionBytes the most metadata that the server has memory to send to the leader
    */
   record Join(
       String group,
@@ -95,10 +102,22 @@ public sealed interface ClassicRequest {
       boolean requireKnownMemberId,
       JoiningClient client,
       String protocolType,
-      List<Protocol> protocols)
+      List<Protocol> protocols,
+      long maxSubscriptionBytes)
       implements ClassicRequest {
     public Join {
-      protocols = List.copyOf(protocols);
+      // A member's record has one list of topics, from which all of its protocols are restored.
+      protocols =
+          haveEqualTopics(protocols)
+              ? List.copyOf(protocols)
+              : protocols.stream()
+                  .map(protocol -> new Protocol(protocol.name(), protocol.metadata().uncut()))
+                  .toList();
+    }
+
+    private static boolean haveEqualTopics(List<Protocol> protocols) {
+      return protocols.stream()
+          .allMatch(next -> next.topics().equals(protocols.getFirst().topics()));
     }
   }
 

@@ -19,14 +19,20 @@ public enum KafkaGroupError {
   INCONSISTENT_PROTOCOL,
   /** The session timeout is outside the allowed range. */
   INVALID_SESSION_TIMEOUT,
-  /** The group would exceed its member, record size or memory limit. */
+  /** The group would exceed its record size or memory limit. */
   GROUP_FULL,
+  /** The group has the maximum number of members. */
+  TOO_MANY_MEMBERS,
+  /** The subscriptions or the assignment of one classic member would not fit in a record. */
+  MEMBER_TOO_LARGE,
+  /** The subscriptions of all classic members would not fit in the response to their leader. */
+  SUBSCRIPTIONS_TOO_LARGE,
   /**
    * The coordinator lacks the member's state, typically after a coordinator change, so the member
    * must send a full heartbeat.
    */
   FULL_HEARTBEAT_REQUIRED,
-  /** The member's epoch is higher than the group's generation. */
+  /** The member's epoch is higher than the group's generation, or the member has left. */
   FENCED_EPOCH,
   /**
    * The member does not own a partition in its commit, or the commit predates the current

@@ -57,7 +57,7 @@ public sealed interface KafkaGroupReply<T> {
    *
    * @param metadata the member's metadata for the selected protocol
    */
-  record MemberMetadata(String memberId, Optional<String> instanceId, ByteBuffer metadata) {}
+  record MemberMetadata(String memberId, Optional<String> instanceId, ProtocolMetadata metadata) {}
 
   /**
    * The result of a SyncGroup request.

@@ -15,6 +15,8 @@ import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.OffsetsRequest;
+import io.ottla.state.group.ConsumerMetadata;
+import io.ottla.state.group.ConsumerRequest;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.model.CommittedOffset;
@@ -33,6 +35,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConsumerGroupDescription;
+import org.apache.kafka.clients.admin.ListGroupsOptions;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -265,10 +268,56 @@ class JavaConsumerGroupTest {
   }
 
   @Test
-  void rejectsUnsupportedServerSideAssignor() {
+  void describesTheChosenServerSideAssignor() throws Exception {
     Map<String, Object> settings = new HashMap<>(CONSUMER_PROTOCOL);
     settings.put(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG, "range");
-    try (var consumer = consumer("range", settings)) {
+    try (var consumer = consumer("range", settings);
+        Admin admin = admin()) {
+      consumer.subscribe(List.of("t"));
+      pollUntil(() -> consumer.assignment().size() == PARTITIONS, consumer);
+
+      assertThat(describe(admin, "range").partitionAssignor()).isEqualTo("range");
+    }
+  }
+
+  @Test
+  void groupIsReconcilingUntilItsMembersHaveTheirPartitions() throws Exception {
+    try (var first = consumer("reconciling", CONSUMER_PROTOCOL);
+        Admin admin = admin()) {
+      first.subscribe(List.of("t"));
+      pollUntil(() -> first.assignment().size() == PARTITIONS, first);
+      assertThat(describe(admin, "reconciling").groupState()).isEqualTo(GroupState.STABLE);
+
+      // This member never sends a second heartbeat, and so never learns of its partitions.
+      var metadata = new ConsumerMetadata("second", "h", Optional.empty(), 10_000, false);
+      var join =
+          new ConsumerRequest(
+              "reconciling",
+              "second",
+              ConsumerRequest.JOIN_EPOCH,
+              metadata,
+              Optional.of(List.of("t")),
+              Optional.empty(),
+              ConsumerRequest.ResolvedPattern.NONE,
+              Optional.of(Set.of()));
+      unwrap(fixture.services.groupMembership(Permissions.ALL).heartbeat(fixture.cluster(), join));
+
+      assertThat(describe(admin, "reconciling").groupState()).isEqualTo(GroupState.RECONCILING);
+      var reconciling = new ListGroupsOptions().inGroupStates(Set.of(GroupState.RECONCILING));
+      assertThat(admin.listGroups(reconciling).all().get())
+          .anyMatch(group -> group.groupId().equals("reconciling"));
+    }
+  }
+
+  private static ConsumerGroupDescription describe(Admin admin, String group) throws Exception {
+    return admin.describeConsumerGroups(Set.of(group)).all().get().get(group);
+  }
+
+  @Test
+  void rejectsUnsupportedServerSideAssignor() {
+    Map<String, Object> settings = new HashMap<>(CONSUMER_PROTOCOL);
+    settings.put(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG, "sticky");
+    try (var consumer = consumer("sticky", settings)) {
       consumer.subscribe(List.of("t"));
       assertThatThrownBy(() -> pollUntil(() -> false, consumer))
           .isInstanceOf(UnsupportedAssignorException.class);

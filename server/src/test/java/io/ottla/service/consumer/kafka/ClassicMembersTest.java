@@ -291,7 +291,9 @@ class ClassicMembersTest {
                       false,
                       new JoiningClient(name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
                       "consumer",
-                      List.of(new Protocol("range", bytes(name), List.of(TOPIC))))));
+                      List.of(new Protocol("range", bytes(name), List.of(TOPIC))),
+                      Long.MAX_VALUE))
+              .await());
     }
 
     /**
