@@ -24,17 +24,22 @@ import org.apache.kafka.common.requests.RequestUtils;
 /**
  * A connection for requests that Kafka's clients would not send, or would retry. Not thread-safe.
  */
-final class RawKafkaClient implements AutoCloseable {
+public final class RawKafkaClient implements AutoCloseable {
   private final Socket socket;
 
   private RawKafkaClient(Socket socket) {
     this.socket = socket;
   }
 
-  static RawKafkaClient connect(int port, String token) throws IOException {
+  /** Connects to a loopback port, without authentication. */
+  public static RawKafkaClient connect(int port) throws IOException {
     var socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout(HangTimeout.MILLIS);
-    var client = new RawKafkaClient(socket);
+    return new RawKafkaClient(socket);
+  }
+
+  static RawKafkaClient connect(int port, String token) throws IOException {
+    RawKafkaClient client = connect(port);
     client.send(1, new SaslHandshakeRequestData().setMechanism("PLAIN"));
     var login =
         new SaslAuthenticateRequestData().setAuthBytes(("\0token\0" + token).getBytes(UTF_8));
@@ -42,7 +47,8 @@ final class RawKafkaClient implements AutoCloseable {
     return client;
   }
 
-  AbstractResponse send(int version, ApiMessage body) throws IOException {
+  /** Sends a request, and blocks until its response arrives. */
+  public AbstractResponse send(int version, ApiMessage body) throws IOException {
     var header = new RequestHeader(ApiKeys.forId(body.apiKey()), (short) version, "matrix", 0);
     ByteBuffer request =
         RequestUtils.serialize(header.data(), header.headerVersion(), body, header.apiVersion());
