@@ -95,7 +95,7 @@ class ConsumersTest {
         offset ->
             api.post(
                 "/offset",
-                "{\"cursor\":%s,\"offsets\":[{\"partition\":0,\"offset\":%d}]}"
+                "{\"cursor\":%s,\"offsets\":[{\"topic\":\"part\",\"partition\":0,\"offset\":%d}]}"
                     .formatted(cursor, offset));
 
     assertThat(commit.apply(2).ok(200).at("/committed/0/offset").asInt()).isEqualTo(2);
@@ -105,6 +105,7 @@ class ConsumersTest {
         .hasToString("[2, 3]");
 
     assertThat(api.delete("/topic/part?force=true").status()).isEqualTo(204);
+    commit.apply(3).problem(409, "not_assigned");
     createTopic.run();
     api.post("/consumer/" + id + "/heartbeat", "").ok(200);
 

@@ -161,8 +161,17 @@ public final class CommitOffsets {
                     .then(
                         cursor ->
                             resolveFor(consumerRef, request.offsets())
+                                .mapError(CommitOffsets::missingAsNotAssigned)
                                 .then(targets -> narrow(cursor, targets)))
                     .then(cursor -> planCursor(consumerRef, cursor)));
+  }
+
+  /** The topic of a response may since have been deleted, or recreated with fewer partitions. */
+  private static ServiceError missingAsNotAssigned(ServiceError error) {
+    return error.code() == ErrorCode.TOPIC_NOT_FOUND
+            || error.code() == ErrorCode.PARTITION_OUT_OF_RANGE
+        ? ServiceError.of(ErrorCode.NOT_ASSIGNED, error.detail())
+        : error;
   }
 
   private static ServiceResult<Cursor> decode(String text) {
