@@ -6,14 +6,13 @@ import type { Send, Transport } from './transport.js';
 
 type Offset = { topic: string; partition: number; offset: number };
 
-type Progress = { partitions: { partition: number; committed: number | null }[] };
-
 const COMMIT_INTERVAL_MS = 5000;
 
 /**
  * Commits what a member has handled: the cursor of its last complete page, and offsets within the current one.
  *
- * Invariant: one commit runs at a time. Unlike a cursor, offsets can lower what is committed, so they must not arrive out of order.
+ * Invariant: offsets are sent with the cursor of the page that delivered their events. Such a commit never lowers an offset, and fails if
+ * a partition was reassigned or its topic recreated, so commits may arrive late and in any order.
  */
 export class Commits {
   readonly #transport: Transport;
@@ -24,7 +23,8 @@ export class Commits {
   #cursor: string | undefined;
   /** The offsets that are still to be committed, by partition. */
   readonly #offsets = new Map<number, Offset>();
-  #running: Promise<unknown> | undefined;
+  /** The cursor of the page to which the offsets belong. */
+  #offsetsCursor: string | undefined;
 
   constructor(transport: Transport, member: Member, shutdown: Shutdown) {
     this.#transport = transport;
@@ -32,7 +32,9 @@ export class Commits {
     this.#shutdown = shutdown;
   }
 
-  addEvent({ topic, partition, offset }: StoredEvent): void {
+  /** Records a handled event. The previous page must have ended with `commitPage` or `flush`. */
+  addEvent({ topic, partition, offset }: StoredEvent, pageCursor: string): void {
+    this.#offsetsCursor = pageCursor;
     this.#offsets.set(partition, { topic, partition, offset: offset + 1 });
   }
 
@@ -40,12 +42,12 @@ export class Commits {
   async commitPage(cursor: string): Promise<void> {
     this.#cursor = cursor;
     this.#offsets.clear();
-    await this.#inTurn(() => this.#commitOnce());
+    await this.#commitOnce();
   }
 
   /** Commits everything, with retries. */
   flush(): Promise<void> {
-    return this.#inTurn(() => this.#transport.retry((send) => this.#commit(send), { deadline: this.#shutdown.deadline }));
+    return this.#transport.retry((send) => this.#commit(send), { deadline: this.#shutdown.deadline });
   }
 
   /** Commits everything within the deadline of the shutdown, and logs a failure. */
@@ -56,14 +58,7 @@ export class Commits {
 
   #commitInBackground(): void {
     // A permanent error ends the consumer at the end of the page.
-    if (!this.#running) this.#inTurn(() => this.#commitOnce()).catch((error) => this.#logFailure(error));
-  }
-
-  async #inTurn(commit: () => Promise<void>): Promise<void> {
-    while (this.#running) await this.#running;
-    const committing = commit().finally(() => (this.#running = undefined));
-    this.#running = committing.catch(() => {});
-    return committing;
+    this.#commitOnce().catch((error) => this.#logFailure(error));
   }
 
   async #commitOnce(): Promise<void> {
@@ -79,19 +74,9 @@ export class Commits {
     const cursor = this.#cursor;
     if (cursor) await this.#post(send, { cursor });
     if (this.#cursor === cursor) this.#cursor = undefined;
-    if (this.#offsets.size > 0 && this.#member.hasLapsed) await this.#dropOvertakenOffsets(send);
     const offsets = [...this.#offsets.values()];
-    if (offsets.length > 0) await this.#post(send, { offsets });
+    if (offsets.length > 0) await this.#post(send, { cursor: this.#offsetsCursor, offsets });
     for (const sent of offsets) if (this.#offsets.get(sent.partition) === sent) this.#offsets.delete(sent.partition);
-  }
-
-  /** After its session has expired, the member may own a partition again in which another member has committed more. */
-  async #dropOvertakenOffsets(send: Send): Promise<void> {
-    const { partitions } = await send<Progress>({ method: 'GET', path: `/offset?consumer_id=${this.#member.id}`, expects: 'partitions' });
-    for (const [partition, { offset }] of this.#offsets) {
-      const progress = partitions.find((each) => each.partition === partition);
-      if (!progress || (progress.committed ?? 0) >= offset) this.#offsets.delete(partition);
-    }
   }
 
   async #post(send: Send, position: object): Promise<void> {

@@ -21,16 +21,17 @@ const REJOIN_CODES = ['stale_cursor', 'not_assigned', 'consumer_not_found'];
 export async function consume<T>(transport: Transport, topic: string, options: ConsumeOptions, handle: Handler<StoredEvent<T>>) {
   await asMember(transport, topic, options, async (member, shutdown) => {
     const commits = new Commits(transport, member, shutdown);
-    const handleAndRecord = async (event: StoredEvent<T>) => {
-      await runHandler(handle, event);
-      commits.addEvent(event);
-    };
     try {
       let cursor: string | undefined;
       for (let page; (page = await member.poll<T>(cursor)); ) {
+        const pageCursor = page.cursor;
+        const handleAndRecord = async (event: StoredEvent<T>) => {
+          await runHandler(handle, event);
+          commits.addEvent(event, pageCursor);
+        };
         if (await handlePage(member, page, shutdown, handleAndRecord)) {
-          if (page.cursor !== cursor) await commits.commitPage(page.cursor);
-          cursor = page.cursor;
+          if (pageCursor !== cursor) await commits.commitPage(pageCursor);
+          cursor = pageCursor;
         } else {
           // Without a cursor, the next poll starts at the committed offsets, so it returns the rest of the page again.
           await shutdown.unlessStopped(commits.flush());

@@ -67,8 +67,8 @@ export class Member {
     this.#heartbeats = setInterval(() => this.#sendHeartbeat(), this.#sessionTimeoutMs / 3);
   }
 
-  /** Whether the session has expired at any time since the page was requested. */
-  get hasLapsed(): boolean {
+  /** Returns whether the session has expired at any time since the page was requested. */
+  #checkLapsed(): boolean {
     const { monotonicMs, wallMs } = this.#renewedAt;
     return (this.#hasLapsed ||= Math.max(performance.now() - monotonicMs, Date.now() - wallMs) >= this.#sessionTimeoutMs);
   }
@@ -94,7 +94,7 @@ export class Member {
 
   /** Returns whether the handler may start for an event of the current page. If not, the rest of the page must be dropped. */
   mayHandle({ partition }: StoredEvent): boolean {
-    if (this.hasLapsed) this.#transport.warn(`The session of consumer ${this.id} has expired. It drops its page, and polls again.`);
+    if (this.#checkLapsed()) this.#transport.warn(`The session of consumer ${this.id} has expired. It drops its page, and polls again.`);
     return !this.#hasLapsed && this.#usablePartitions?.has(partition) === true;
   }
 
@@ -119,7 +119,7 @@ export class Member {
     const call = { deadline: this.#shutdown.deadline, signal: this.#left.signal };
     try {
       this.#restrictTo(await this.#transport.sendOnce<Membership>(request, call));
-      if (!this.hasLapsed && sentAt.monotonicMs > this.#renewedAt.monotonicMs) this.#renewedAt = sentAt;
+      if (!this.#checkLapsed() && sentAt.monotonicMs > this.#renewedAt.monotonicMs) this.#renewedAt = sentAt;
     } catch (error) {
       // The next poll reports the reason.
       if (error instanceof OttlaError && !error.retriable) this.#usablePartitions = new Set();

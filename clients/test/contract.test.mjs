@@ -696,6 +696,26 @@ const cases = {
     assert.ok(consumer.calls.length < 400);
   },
 
+  async 'recreated-topic'(fixture) {
+    const { server, name, client } = fixture;
+    await fixture.publish(client.consumesToOutput ? Array(200).fill('x'.repeat(2000)) : ['wait', ...Array(28).fill('slow')]);
+    const consumer = fixture.start('consume');
+    if (client.consumesToOutput) consumer.child.stdout.pause();
+    await until(async () => consumer.calls.length > 0 || (await fixture.committed()) > 0);
+
+    await server.request(`/topic/${name}?force=true`, undefined, 'DELETE');
+    await server.request('/topic', { name, partitions: 1 });
+    await fixture.publish(Array(250).fill('ok'));
+    // A heartbeat assigns the new partition to the consumer, so that it could commit there.
+    const { members } = await server.request(`/group/${name}`);
+    await server.request(`/consumer/${members[0].consumer_id}/heartbeat`, {});
+    consumer.finishHandler();
+    consumer.child.stdout.resume();
+
+    await until(() => consumer.calls.includes('249 1'));
+    assert.deepEqual(consumer.calls.slice(-250), Array.from({ length: 250 }, (_, offset) => `${offset} 1`));
+  },
+
   async 'slow-output'(fixture) {
     const { server, name } = fixture;
     const events = [0, 1].flatMap((partition) => Array(200).fill({ partition, value: 'x'.repeat(2000) }));

@@ -380,11 +380,12 @@ class Group {
     if (path === '/consumer') return json({ consumer_id: 1 }, 201);
     if (path === '/events') return this.#poll(query);
     if (path.endsWith('/heartbeat')) return json(this.#membership());
-    if (method === 'GET') return json({ partitions: this.committed.map((committed, partition) => ({ partition, committed })) });
-    const offsets = body.offsets ?? JSON.parse(body.cursor);
+    const ends = JSON.parse(body.cursor);
+    const offsets = body.offsets ?? ends;
+    assert.ok(offsets.every(({ partition, offset }) => offset <= ends.find((end) => end.partition === partition).offset));
     const owned = [...this.assignment, ...this.revoking];
     if (!offsets.every(({ partition }) => owned.includes(partition))) return problem(409, 'not_assigned', false);
-    for (const { partition, offset } of offsets) this.committed[partition] = Math.max(offset, body.cursor ? this.committed[partition] : 0);
+    for (const { partition, offset } of offsets) this.committed[partition] = Math.max(offset, this.committed[partition]);
     this.results.push(...(body.events ?? []));
     return json({ committed: true });
   }

@@ -405,6 +405,8 @@ class WorkerTest(StubTest):
 class ConsumerTest(StubTest):
     """The first page has two events of partition 0, and one of partition 1. The second poll stops the consumer."""
 
+    FIRST_EVENT = "after-page", [{"topic": "t", "partition": 0, "offset": 1}]
+
     def setUp(self):
         super().setUp()
         self.heartbeat = self.membership([0, 1])
@@ -444,19 +446,21 @@ class ConsumerTest(StubTest):
         self.server.until(lambda: len(self.server.requests_to("heartbeat")) >= count + 2)
 
     def commits(self):
-        return [request.body["offsets"] for request in self.server.requests_to("/offset") if "offsets" in request.body]
+        """Returns the cursor and offsets of each commit of a part of a page."""
+        bodies = [request.body for request in self.server.requests_to("/offset")]
+        return [(body.get("cursor"), body["offsets"]) for body in bodies if "offsets" in body]
 
     def assert_left_the_page(self, commits):
         self.assertEqual([self.handled, self.commits()], [["0-0"], commits])
         self.assertNotIn("cursor", self.server.requests_to("/events")[1].path)
 
-    def test_neither_handles_nor_commits_a_partition_that_a_heartbeat_lacks(self):
+    def test_does_not_handle_a_partition_that_a_heartbeat_lacks(self):
         self.consume(self.ottla.consume, lambda: self.answer_heartbeats_with(self.membership([1])))
-        self.assert_left_the_page(commits=[])
+        self.assert_left_the_page(commits=[self.FIRST_EVENT])
 
     def test_commits_and_polls_when_a_partition_is_revoked(self):
         self.consume(self.ottla.consume, lambda: self.answer_heartbeats_with(self.membership([1], revoking=[0])))
-        self.assert_left_the_page(commits=[[{"topic": "t", "partition": 0, "offset": 1}]])
+        self.assert_left_the_page(commits=[self.FIRST_EVENT])
 
     def test_does_not_resume_a_page_when_a_heartbeat_revives_its_session(self):
         clock = self.enterContext(patch("ottla._member._now", side_effect=time.monotonic))
@@ -466,7 +470,7 @@ class ConsumerTest(StubTest):
             self.answer_heartbeats_with(self.heartbeat)
 
         self.consume(self.ottla.consume, freeze)
-        self.assert_left_the_page(commits=[])
+        self.assert_left_the_page(commits=[self.FIRST_EVENT])
 
     def test_discards_the_results_of_a_transformation_that_has_lost_a_partition(self):
         self.consume(self.ottla.transform, lambda: self.answer_heartbeats_with(self.membership([0])))
@@ -485,7 +489,7 @@ class ConsumerTest(StubTest):
 
         with patch("ottla._consumer._COMMIT_INTERVAL_SECONDS", 0.01):
             self.ottla.consume("t", handle, group="g", stop=self.stop)
-        self.assertEqual(self.commits()[0], [{"topic": "t", "partition": 0, "offset": 1}])
+        self.assertEqual(self.commits()[0], self.FIRST_EVENT)
 
 
 class InterfaceTest(StubTest):

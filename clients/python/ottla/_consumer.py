@@ -90,7 +90,6 @@ class Consumer(GroupReader):
         super().__init__(transport, topic, group, options, is_stopped)
         self._committed_cursor: str | None = None
         self._periodic_commits: asyncio.Task[None] | None = None
-        self._periodic_commit_lock = asyncio.Lock()
 
     def mark_handled(self) -> None:
         self._handled_count += 1
@@ -102,15 +101,10 @@ class Consumer(GroupReader):
 
     async def _commit(self, page: Page, is_complete: bool) -> str | None:
         assert self._periodic_commits
-        try:
-            # An aborted commit could still arrive after the next one, and lower the offsets.
-            async with self._periodic_commit_lock:
-                pass
-        finally:
-            self._periodic_commits.cancel()
+        self._periodic_commits.cancel()
         # The cursor of an empty page matters too: it moves the group past aborted records.
         if not is_complete or not await self._commit_cursor(page.cursor):
-            await self._commit_offsets(page.events[: self._handled_count])
+            await self._commit_part(page, self._handled_count)
         if is_complete:
             return page.cursor
         return None if self._handled_count else self._cursor
@@ -120,15 +114,14 @@ class Consumer(GroupReader):
         while True:
             await asyncio.sleep(_COMMIT_INTERVAL_SECONDS)
             count = self._handled_count
-            async with self._periodic_commit_lock:
-                if count > committed_count and await self._commit_offsets(page.events[:count]):
-                    committed_count = count
+            if count > committed_count and await self._commit_part(page, count):
+                committed_count = count
 
     async def _commit_cursor(self, cursor: str) -> bool:
         """Returns False if the member has lost one of the cursor's partitions. After an outage, the next commit also covers this one."""
         if cursor != self._committed_cursor:
             try:
-                await self._post({"cursor": cursor}, lambda: False)
+                await self._post({"cursor": cursor})
                 self._committed_cursor = cursor
             except OttlaError as error:
                 if not error.retriable and error.code != "not_assigned":
@@ -137,21 +130,21 @@ class Consumer(GroupReader):
                 return error.retriable
         return True
 
-    async def _commit_offsets(self, events: list[Event]) -> bool:
-        """Returns whether it has succeeded. It omits lost partitions, in which it could undo the commits of another member."""
-        offsets = {event.partition: event.offset + 1 for event in events if self._member.owns(event.partition)}
+    async def _commit_part(self, page: Page, count: int) -> bool:
+        """Commits the first events of a page, and returns whether it has succeeded. Because of the cursor, a late commit is harmless."""
+        offsets = {event.partition: event.offset + 1 for event in page.events[:count]}
         positions = [{"topic": self._topic, "partition": partition, "offset": offset} for partition, offset in offsets.items()]
         try:
             if positions:
-                await self._post({"offsets": positions}, lambda: not all(map(self._member.owns, offsets)))
+                await self._post({"cursor": page.cursor, "offsets": positions})
             return True
         except OttlaError as error:
             warn("Commit failed, events may be redelivered: topic=%s: %s", self._topic, error)
             return False
 
-    async def _post(self, fields: dict[str, object], give_up: Callable[[], bool]) -> None:
+    async def _post(self, fields: dict[str, object]) -> None:
         request = Request("POST", "/offset", has("committed"), {"consumer_id": self._member.id, **fields})
-        await Call(self._transport, STOP_SECONDS if self._is_stopped() else _COMMIT_TIMEOUT).send_with_retries(request, give_up)
+        await Call(self._transport, STOP_SECONDS if self._is_stopped() else _COMMIT_TIMEOUT).send_with_retries(request)
 
 
 class Transformer(GroupReader):

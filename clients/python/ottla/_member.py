@@ -39,8 +39,8 @@ def _partitions(response: Any, field: str) -> frozenset[int]:
 class Member:
     """Joins a group, polls, and sends heartbeats. Owned by the I/O loop, except that any thread may call `may_handle`.
 
-    Invariant: `owns` is true only if the member has had the partition without interruption since its latest poll was sent. A heartbeat
-    can revive an expired session, but another member may have advanced meanwhile, so only a new poll restores the ownership.
+    Invariant: `may_handle` is true only if the member has had its partitions without interruption since its latest poll was sent. A
+    heartbeat can revive an expired session, but another member may have advanced meanwhile, so only a new poll restores the ownership.
     """
 
     def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions) -> None:
@@ -77,9 +77,6 @@ class Member:
         """Returns whether a handler may start for an event of the latest page."""
         # In this order, because a heartbeat sets the flag before it extends an expired session.
         return _now() < self._expires_at and not self._must_poll
-
-    def owns(self, partition: int) -> bool:
-        return _now() < self._expires_at and (self._kept is None or partition in self._kept)
 
     async def poll(self, cursor: str | None) -> Page:
         """Joins if necessary, and returns the next page. Retries indefinitely."""

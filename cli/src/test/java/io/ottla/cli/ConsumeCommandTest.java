@@ -430,7 +430,7 @@ class ConsumeCommandTest {
             "DELETE /consumer/9");
     assertThat(shell.server.received().get(2).body())
         .isEqualTo(
-            "{\"consumer_id\":9,\"offsets\":"
+            "{\"consumer_id\":9,\"cursor\":\"c1\",\"offsets\":"
                 + "[{\"topic\":\"liked\",\"partition\":0,\"offset\":1}]}");
   }
 

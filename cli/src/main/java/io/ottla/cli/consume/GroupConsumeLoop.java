@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Retrier;
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
+import io.ottla.client.admin.CommittedOffsets;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionProgress;
 import io.ottla.client.consumer.GroupPage;
@@ -31,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * every few seconds, before each poll and on exit. Not thread-safe, except for {@link #stop}.
  *
  * <p>A write blocks while the reader of the output is slow, so another thread prints each page. The
- * calling thread sends all requests, which keeps the commits in order. Printing ends once a
- * partition is lost or revoked, and the next poll then starts at the committed offsets.
+ * calling thread sends all requests. Printing ends once a partition is lost or revoked, and the
+ * next poll then starts at the committed offsets.
  */
 final class GroupConsumeLoop {
   /** Bounds the events that are buffered, and may still be written after a partition is lost. */
@@ -48,7 +49,10 @@ final class GroupConsumeLoop {
   private final GroupSession session = new GroupSession(GroupSession.DEFAULT_TIMEOUT);
   private final CountDownLatch stopped = new CountDownLatch(1);
 
-  /** The offsets after the events that have been flushed and not yet committed. */
+  /**
+   * The offsets after the events that have been flushed and not yet committed. All belong to the
+   * last page.
+   */
   private final Map<TopicPartition, Long> uncommittedOffsets = new ConcurrentHashMap<>();
 
   private boolean allCommitted = true;
@@ -90,7 +94,7 @@ final class GroupConsumeLoop {
           || !session.isPageValid()
           || hasRemainingEvents(group, endOffsets)) {
         String cursor = session.isPageValid() ? lastPage().cursor() : null;
-        commit(group);
+        commit();
         if (printer.isDone() || isStopped()) {
           break;
         }
@@ -104,7 +108,7 @@ final class GroupConsumeLoop {
         }
       }
     } finally {
-      commit(group);
+      commit();
       leave();
     }
     return allCommitted;
@@ -160,8 +164,8 @@ final class GroupConsumeLoop {
       GroupSession.SendTime sentAt = session.now();
       session.onHeartbeat(sentAt, reader.heartbeat(consumerId));
       Map<TopicPartition, Long> offsets = Map.copyOf(uncommittedOffsets);
-      if (!offsets.isEmpty() && session.isPageValid()) {
-        admin.commitOffsets(consumerId, offsets);
+      if (!offsets.isEmpty()) {
+        commitPart(offsets);
         offsets.forEach(uncommittedOffsets::remove);
       }
     } catch (OttlaException e) {
@@ -274,13 +278,10 @@ final class GroupConsumeLoop {
   }
 
   /** Commits with retries, also after a stop. */
-  private void commit(String group) throws InterruptedException {
+  private void commit() throws InterruptedException {
     try {
-      if (!uncommittedOffsets.isEmpty() && !session.isPageValid()) {
-        dropOvertakenOffsets(group);
-      }
       if (!uncommittedOffsets.isEmpty()) {
-        retrier.call(() -> admin.commitOffsets(lastPage().consumerId(), uncommittedOffsets));
+        retrier.call(() -> commitPart(uncommittedOffsets));
       }
     } catch (OttlaException e) {
       if (!e.code().equals("not_assigned") || uncommittedOffsets.size() == 1) {
@@ -292,16 +293,6 @@ final class GroupConsumeLoop {
     uncommittedOffsets.clear();
   }
 
-  /** Keeps a partition that was lost and then regained from returning to an older offset. */
-  private void dropOvertakenOffsets(String group) throws InterruptedException {
-    for (PartitionProgress progress : assignedProgress(group)) {
-      long committed = Objects.requireNonNullElse(progress.committed(), 0L);
-      uncommittedOffsets.computeIfPresent(
-          new TopicPartition(request.topic(), progress.partition()),
-          (_, offset) -> offset > committed ? offset : null);
-    }
-  }
-
   /**
    * Commits each partition separately, so that partitions reassigned to another member do not fail
    * the commit for the rest.
@@ -310,11 +301,15 @@ final class GroupConsumeLoop {
     uncommittedOffsets.forEach(
         (partition, offset) -> {
           try {
-            admin.commitOffsets(lastPage().consumerId(), Map.of(partition, offset));
+            commitPart(Map.of(partition, offset));
           } catch (OttlaException e) {
             reportCommitFailure(e);
           }
         });
+  }
+
+  private CommittedOffsets commitPart(Map<TopicPartition, Long> offsets) {
+    return admin.commitOffsets(lastPage().consumerId(), lastPage().cursor(), offsets);
   }
 
   private void reportCommitFailure(OttlaException e) {

@@ -43,13 +43,6 @@ class GroupConsumeLoopTest {
     server.stub(HEARTBEAT, 200, "{" + BOTH + "}");
     server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
     server.stub("DELETE /consumer/9", 204, "");
-    server.stub(
-        "GET /group/g",
-        200,
-        """
-        {"group":"g","cluster":"c","state":"stable","generation":1,"members":[],"partitions":[],
-        "lag":0,"offsets_topic":"o","offsets_partition":0}
-        """);
   }
 
   @AfterEach
@@ -120,7 +113,7 @@ class GroupConsumeLoopTest {
     String output = consume(3, () -> await().until(() -> !commits().isEmpty()));
 
     assertThat(output).isEqualTo("0:0 0:1 0:2 ");
-    assertThat(commits().getFirst()).contains("\"offset\":1");
+    assertThat(commits().getFirst()).contains("\"cursor\":\"c\"", "\"offset\":1");
     assertThat(commits().getLast()).contains("\"offset\":3");
   }
 

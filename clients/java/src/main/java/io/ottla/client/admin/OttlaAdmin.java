@@ -488,6 +488,22 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * Commits a part of a poll's response. Never lowers a committed offset.
+   *
+   * @param consumerId the consumer id
+   * @param cursor the cursor of the response that delivered the records
+   * @param offsets the next offset to read, by partition; not empty, and at most the cursor's
+   * @return the committed offsets
+   * @throws OttlaException with code {@code not_assigned} if one of the partitions has since been
+   *     reassigned, or its topic deleted; nothing is committed then
+   */
+  public CommittedOffsets commitOffsets(
+      long consumerId, String cursor, Map<TopicPartition, Long> offsets) {
+    Request request = Request.post("offset").field("consumer_id", consumerId);
+    return commit(request.field("cursor", cursor).offsets(offsets));
+  }
+
+  /**
    * Sets the committed offsets of a consumer group that has no active members.
    *
    * @param cluster the cluster name; null to let the server choose

@@ -11,16 +11,14 @@ import io.ottla.client.wire.Transactions;
 import io.ottla.client.wire.Transport;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The client side of the HTTP consumer group protocol, for one member. Each poll carries the cursor
- * of the previous response. Not thread-safe, except for {@link #heartbeat} and {@link #commitOnce}.
+ * of the previous response. Not thread-safe, except for {@link #heartbeat} and {@link
+ * #commitPartOnce}.
  */
 final class GroupMember {
   private static final System.Logger LOG = System.getLogger(OttlaConsumer.class.getName());
@@ -29,7 +27,7 @@ final class GroupMember {
   private final RequestThread requestThread;
   private final long consumerId;
   private final GroupSession session;
-  private @Nullable String cursor;
+  private volatile @Nullable String cursor;
 
   private GroupMember(ConsumerConfig config, RequestThread requestThread, long consumerId) {
     this.config = config;
@@ -58,6 +56,11 @@ final class GroupMember {
 
   GroupSession session() {
     return session;
+  }
+
+  /** Returns the cursor of the last page, or null if the next poll has none. */
+  @Nullable String cursor() {
+    return cursor;
   }
 
   /** Polls once. Polling again after a retriable failure does not skip records. */
@@ -94,33 +97,38 @@ final class GroupMember {
   /** Sends one heartbeat. Must be called on the request thread. */
   void heartbeat(Transport transport) {
     GroupSession.SendTime sentAt = session.now();
-    Request request = heartbeatRequest().timeout(config.sessionTimeout.dividedBy(3));
+    Request request =
+        Request.post("consumer", Long.toString(consumerId), "heartbeat")
+            .timeout(config.sessionTimeout.dividedBy(3));
     session.onHeartbeat(sentAt, transport.call(request, Membership::ofHeartbeat));
   }
 
-  /** Makes one attempt to commit the offsets. Must be called on the request thread. */
-  void commitOnce(Transport transport, Map<TopicPartition, Long> offsets) {
-    transport.call(
-        newOffsetRequest().offsets(offsets).timeout(config.sessionTimeout.dividedBy(3)),
-        GroupMember::parseCommit);
+  /**
+   * Makes one attempt to commit a part of the last page. Must be called on the request thread, so
+   * that no poll replaces the page meanwhile.
+   */
+  void commitPartOnce(Transport transport, Map<TopicPartition, Long> offsets) {
+    Request request = partRequest(cursor, offsets);
+    if (request != null) {
+      transport.call(request.timeout(config.sessionTimeout.dividedBy(3)), GroupMember::parseCommit);
+    }
   }
 
   /** Sends a commit or a transaction with retries. Does nothing if the request is null. */
   void commit(@Nullable Request request, Duration timeout) {
     if (request != null) {
-      callWithRetries(request, timeout, GroupMember::parseCommit);
+      requestThread.call(
+          transport ->
+              transport.callWithRetries(
+                  request,
+                  timeout,
+                  message -> LOG.log(Level.WARNING, message),
+                  GroupMember::parseCommit));
     }
   }
 
   static Fields parseCommit(Response response) {
     return Fields.of(response).require("committed");
-  }
-
-  private <T> T callWithRetries(Request request, Duration timeout, Function<Response, T> parser) {
-    return requestThread.call(
-        transport ->
-            transport.callWithRetries(
-                request, timeout, message -> LOG.log(Level.WARNING, message), parser));
   }
 
   /**
@@ -134,13 +142,18 @@ final class GroupMember {
   }
 
   /**
-   * Commits those of the offsets whose partitions this member still owns, and that are ahead of the
-   * committed ones. Retries like {@link #commitCursorIfOwned}.
+   * Commits a part of what was polled up to a cursor, unless one of these partitions has since been
+   * reassigned or its topic deleted. Retries like {@link #commitCursorIfOwned}.
    */
-  void commitOwned(Map<TopicPartition, Long> offsets) {
-    if (!offsets.isEmpty() && !commitIfOwned(commitRequest(committable(offsets)))) {
-      LOG.log(Level.WARNING, "a partition was reassigned before its commit: offsets={0}", offsets);
-    }
+  void commitPart(@Nullable String pageCursor, Map<TopicPartition, Long> offsets) {
+    commitIfOwned(partRequest(pageCursor, offsets));
+  }
+
+  private @Nullable Request partRequest(
+      @Nullable String pageCursor, Map<TopicPartition, Long> offsets) {
+    return pageCursor == null || offsets.isEmpty()
+        ? null
+        : newOffsetRequest().field("cursor", pageCursor).offsets(offsets);
   }
 
   private boolean commitIfOwned(@Nullable Request request) {
@@ -151,32 +164,9 @@ final class GroupMember {
       if (!e.code().equals("not_assigned")) {
         throw e;
       }
+      LOG.log(Level.WARNING, "commit failed, records may be redelivered: {0}", e.getMessage());
       return false;
     }
-  }
-
-  private Map<TopicPartition, Long> committable(Map<TopicPartition, Long> offsets) {
-    Map<TopicPartition, Long> ahead = new HashMap<>();
-    for (Fields row : fetchOwnedOffsets()) {
-      if (offsets.getOrDefault(row.partition(), 0L) > row.count("committed")) {
-        ahead.put(row.partition(), offsets.get(row.partition()));
-      }
-    }
-    return ahead;
-  }
-
-  private List<Fields> fetchOwnedOffsets() {
-    // If the member owns no partitions, the server returns the offsets of the entire group.
-    Set<TopicPartition> owned =
-        callWithRetries(heartbeatRequest(), Retries.NO_TIMEOUT, Membership::ofHeartbeat).owned();
-    Fields response =
-        callWithRetries(
-            Request.get("offset").query("consumer_id", consumerId),
-            Retries.NO_TIMEOUT,
-            offsets -> Fields.of(offsets).require("partitions"));
-    return response.objects("partitions").stream()
-        .filter(row -> owned.contains(row.partition()))
-        .toList();
   }
 
   /**
@@ -208,10 +198,6 @@ final class GroupMember {
 
   private Request newOffsetRequest() {
     return Request.post("offset").field("consumer_id", consumerId);
-  }
-
-  private Request heartbeatRequest() {
-    return Request.post("consumer", Long.toString(consumerId), "heartbeat");
   }
 
   /** Makes one attempt to leave the group. Without it, the session expires. */

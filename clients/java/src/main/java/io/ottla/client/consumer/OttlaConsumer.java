@@ -52,11 +52,14 @@ public final class OttlaConsumer implements AutoCloseable {
    * The positions when the last poll began. By polling, the application confirms that it has
    * processed all earlier records.
    */
-  private Map<TopicPartition, Long> processed = Map.of();
+  private final Map<TopicPartition, Long> processed = new HashMap<>();
+
+  /** The cursor when the last poll began. */
+  private @Nullable String processedCursor;
 
   /**
-   * The offsets after the records that {@link #run} has handled and not yet committed. Within a
-   * page, the background thread commits them.
+   * The offsets after the records that {@link #run} has handled and not yet committed. All belong
+   * to the last page. The background thread commits them.
    */
   private final Map<TopicPartition, Long> handled = new ConcurrentHashMap<>();
 
@@ -141,7 +144,9 @@ public final class OttlaConsumer implements AutoCloseable {
       }
     } finally {
       try {
-        leave(Retries.STOP_TIMEOUT, leaving -> leaving.commitOwned(Map.copyOf(handled)));
+        leave(
+            Retries.STOP_TIMEOUT,
+            leaving -> leaving.commitPart(leaving.cursor(), Map.copyOf(handled)));
       } finally {
         accessLock.unlock();
       }
@@ -172,7 +177,7 @@ public final class OttlaConsumer implements AutoCloseable {
       lastPollNanos = System.nanoTime();
     }
     if (!current.session().isPageValid() || !current.commitCursorIfOwned()) {
-      current.commitOwned(Map.copyOf(handled));
+      current.commitPart(current.cursor(), Map.copyOf(handled));
       current.rewind();
     }
     handled.clear();
@@ -192,7 +197,8 @@ public final class OttlaConsumer implements AutoCloseable {
   }
 
   private List<ConsumerRecord> pollWithRetries(Duration timeout) {
-    processed = Map.copyOf(positions);
+    processed.putAll(positions);
+    processedCursor = member == null ? null : member.cursor();
     lastPollReturnedRecords = false;
     List<ConsumerRecord> records = List.of();
     long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
@@ -230,6 +236,7 @@ public final class OttlaConsumer implements AutoCloseable {
       lastPollReturnedRecords = !records.isEmpty();
       records.forEach(record -> positions.put(record.topicPartition(), record.offset() + 1));
       positions.keySet().retainAll(page.membership().owned());
+      processed.keySet().retainAll(positions.keySet());
       pollRetries = newRetries();
       return records;
     } catch (OttlaException e) {
@@ -276,10 +283,8 @@ public final class OttlaConsumer implements AutoCloseable {
     }
     current.heartbeat(transport);
     Map<TopicPartition, Long> offsets = Map.copyOf(handled);
-    if (!offsets.isEmpty() && current.session().isPageValid()) {
-      current.commitOnce(transport, offsets);
-      offsets.forEach(handled::remove);
-    }
+    current.commitPartOnce(transport, offsets);
+    offsets.forEach(handled::remove);
   }
 
   /**
@@ -422,9 +427,9 @@ public final class OttlaConsumer implements AutoCloseable {
       return;
     }
     if (lastPollReturnedRecords) {
-      leaving.commitOwned(processed);
-    } else if (!leaving.commitCursorIfOwned()) {
-      leaving.commitOwned(positions);
+      leaving.commitPart(processedCursor, processed);
+    } else {
+      leaving.commitCursorIfOwned();
     }
   }
 

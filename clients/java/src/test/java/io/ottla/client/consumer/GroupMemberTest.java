@@ -156,7 +156,7 @@ class GroupMemberTest {
   }
 
   @Test
-  void closeCommitsOwnedPartitionsAndLeavesAfterRejectedCommit() {
+  void closeLeavesAfterRejectedCommit() {
     group.append(0, 2);
     group.append(1, 2);
     openConsumer(config().autoCommit(true));
@@ -166,7 +166,7 @@ class GroupMemberTest {
 
     consumer.close(HangTimeout.DURATION);
 
-    assertThat(group.committed).containsEntry(0, 2L).doesNotContainKey(1);
+    assertThat(group.committed).isEmpty();
     assertThat(server.received("DELETE /consumer/1")).hasSize(1);
   }
 
@@ -181,6 +181,23 @@ class GroupMemberTest {
     consumer.close();
 
     assertThat(group.committed).containsEntry(0, 2L);
+  }
+
+  @Test
+  void closeCommitsKeptPartitionsAfterAPollThatReleasedAnother() {
+    group.append(0, 2);
+    group.append(1, 2);
+    openConsumer(config().autoCommit(true));
+    poll();
+    group.revoke(1);
+    consumer.poll(Duration.ZERO);
+    group.append(0, 3);
+    poll();
+
+    consumer.close(HangTimeout.DURATION);
+
+    assertThat(group.committed).containsEntry(0, 2L);
+    assertThat(server.received("POST /offset").getLast().json()).containsKeys("cursor", "offsets");
   }
 
   @Test

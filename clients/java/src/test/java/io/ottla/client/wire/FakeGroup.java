@@ -33,7 +33,6 @@ public final class FakeGroup {
     server.stub("POST /consumer", (request, number) -> createConsumer(request));
     server.stub("GET /events", (request, number) -> poll(request));
     server.stub("POST /consumer/1/heartbeat", (request, number) -> Reply.of(200, membership()));
-    server.stub("GET /offset", (request, number) -> describeOffsets());
     server.stub("POST /offset", (request, number) -> commit(request));
     server.stub("DELETE /consumer/1", (request, number) -> Reply.of(204, new byte[0]));
   }
@@ -172,7 +171,9 @@ public final class FakeGroup {
   public synchronized Reply commit(RecordedRequest request) {
     boolean byCursor = request.json().get("cursor") instanceof String;
     Map<Integer, Long> offsets =
-        byCursor ? parseCursor((String) request.json().get("cursor")) : parseOffsets(request);
+        request.json().containsKey("offsets")
+            ? parseOffsets(request)
+            : parseCursor((String) request.json().get("cursor"));
     return applyIfOwned(
         offsets,
         () ->
@@ -191,19 +192,5 @@ public final class FakeGroup {
     }
     change.run();
     return Reply.of(200, Map.of("committed", List.of()));
-  }
-
-  private synchronized Reply describeOffsets() {
-    List<Object> rows = new ArrayList<>();
-    endOffsets.forEach(
-        (partition, end) -> {
-          Map<String, Object> row = new LinkedHashMap<>();
-          row.put("topic", "t");
-          row.put("partition", partition);
-          row.put("position", positions.get(partition));
-          row.put("committed", committed.get(partition));
-          rows.add(row);
-        });
-    return Reply.of(200, Map.of("partitions", rows));
   }
 }

@@ -19,14 +19,12 @@ public final class FakeTopic {
   public Long committed;
   private final InMemoryServer server;
   private long lastConsumerId;
-  private long position;
 
   public FakeTopic(InMemoryServer server) {
     this.server = server;
     server.stub("POST /consumer", (request, number) -> createConsumer());
     server.stub("GET /events", (request, number) -> poll(request));
     server.stub("POST /offset", (request, number) -> commit(request));
-    server.stub("GET /offset", (request, number) -> describeOffsets());
     server.stub(
         "POST /consumer/1/heartbeat",
         (request, number) ->
@@ -40,14 +38,10 @@ public final class FakeTopic {
   }
 
   private synchronized Reply createConsumer() {
-    position = committed == null ? 0 : committed;
     return Reply.of(201, Map.of("consumer_id", ++lastConsumerId, "assignment", List.of()));
   }
 
-  /**
-   * Returns up to {@code max_events} events from the cursor or the committed offset, and advances
-   * the position.
-   */
+  /** Returns up to {@code max_events} events from the cursor or the committed offset. */
   public synchronized Reply poll(RecordedRequest request) {
     Map<String, String> parameters = parameters(request);
     int from =
@@ -57,7 +51,6 @@ public final class FakeTopic {
                 : Objects.requireNonNullElse(committed, 0L));
     int maxEvents = Integer.parseInt(parameters.get("max_events"));
     int to = Math.min(events.size(), from + maxEvents);
-    position = to;
     StringBuilder response = new StringBuilder("{\"consumer_id\":1,\"group\":\"g\",\"events\":[");
     for (int i = from; i < to; i++) {
       response.append(i > from ? "," : "");
@@ -72,17 +65,11 @@ public final class FakeTopic {
 
   private synchronized Reply commit(RecordedRequest request) {
     Object cursor = request.json().get("cursor");
-    committed = cursor == null ? parseOffset(request) : Long.valueOf((String) cursor);
+    committed =
+        request.json().containsKey("offsets")
+            ? parseOffset(request)
+            : Long.valueOf((String) cursor);
     return Reply.of(200, Map.of("committed", List.of()));
-  }
-
-  private synchronized Reply describeOffsets() {
-    Map<String, Object> row = new HashMap<>();
-    row.put("topic", "t");
-    row.put("partition", 0);
-    row.put("position", position);
-    row.put("committed", committed);
-    return Reply.of(200, Map.of("partitions", List.of(row)));
   }
 
   private static long parseOffset(RecordedRequest request) {
