@@ -74,8 +74,9 @@ final class Credentials {
   }
 
   /** Forgets a result of {@link #header} that the server has rejected, unless it was replaced. */
+  @SuppressWarnings("ReferenceEquality") // A supplier may return the same token again.
   synchronized void discard(CompletableFuture<@Nullable String> rejected) {
-    if (rejected.equals(header)) {
+    if (rejected == header) {
       header = null;
     }
   }
