@@ -170,13 +170,12 @@ class LauncherTest {
     Process launcher =
         workAsProcessOne(
             """
-            trap 'echo TERM; kill -HUP 1' TERM
-            trap 'echo HUP; exit 7' HUP
+            trap 'echo first; trap "echo second; exit 7" TERM; kill -TERM 1' TERM
             kill -TERM 1
             while true; do sleep 0.05; done
             """);
 
-    assertThat(awaitOutput(launcher)).isEqualTo("TERM\nHUP\n");
+    assertThat(awaitOutput(launcher)).isEqualTo("first\nsecond\n");
     assertThat(launcher.exitValue()).isEqualTo(7);
   }
 
