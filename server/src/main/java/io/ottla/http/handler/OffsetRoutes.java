@@ -115,7 +115,7 @@ public final class OffsetRoutes {
       }
     }
     Optional<String> cursor = fields.text("cursor");
-    return cursor.isPresent() && fields.hasNonEmpty("offsets")
+    return cursor.isPresent() && fields.has("offsets")
         ? new CommitRequest.PartOfResponse(
             consumerId, cursor.get(), parseOffsets(fields, OFFSET_FIELDS))
         : parseCommit(fields, consumerId);

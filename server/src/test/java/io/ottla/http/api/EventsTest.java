@@ -406,6 +406,7 @@ class EventsTest {
         "offsets[0].offset    |"
             + " {\"consumer_id\":1,\"cursor\":\"x\",\"offsets\":[{\"partition\":0}]}",
         "offsets              | {\"consumer_id\":1,\"offsets\":[]}",
+        "offsets              | {\"consumer_id\":1,\"cursor\":\"x\",\"offsets\":[]}",
         "offsets              | {\"consumer_id\":1,\"offsets\":{}}",
         "offsets[0].partition | {\"consumer_id\":1,\"offsets\":[{\"offset\":0}]}",
         "offsets[0].offset    | {\"consumer_id\":1,\"offsets\":[{\"partition\":0}]}",

@@ -20,10 +20,11 @@ class UnsetFieldsTest {
   }
 
   @Test
-  void emptyOffsetsDoNotConflictWithACursorOrAPosition() {
+  void emptyOffsetsConflictWithACursorButNotWithAPosition() {
     JsonNode poll = api.get("/events?topic=in&auto_commit=false").ok(200);
 
-    post("/offset", "{" + consumerAndCursor(poll) + ",'offsets':[]}").ok(200);
+    // Here it could also mean that no part of the response has been processed.
+    post("/offset", "{" + consumerAndCursor(poll) + ",'offsets':[]}").invalid("offsets");
     post("/consumer/" + poll.get("consumer_id") + "/seek", "{'to':'latest','offsets':[]}").ok(200);
     post("/offset", "{'group':'idle','topic':'in','to':'latest','offsets':[]}").ok(200);
   }
