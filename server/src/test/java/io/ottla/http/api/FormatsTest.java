@@ -99,6 +99,12 @@ class FormatsTest {
   }
 
   @Test
+  void uploadWithoutAnyValidLineFails() {
+    postNdjson("topic=t&lines=value&on_error=skip&partition=9", "1\n2\n")
+        .problem(422, "partition_out_of_range");
+  }
+
+  @Test
   void uploadFailsAfterAThousandSkippedLines() {
     JsonNode problem =
         postNdjson("topic=t&lines=value&on_error=skip", "x\n".repeat(1_001))

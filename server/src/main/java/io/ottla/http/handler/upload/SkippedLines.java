@@ -8,6 +8,7 @@ import io.ottla.service.produce.ValidPrefix;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,11 @@ final class SkippedLines {
         first = new Skipped(index, error);
       }
     }
+  }
+
+  /** Returns the error of the first skipped line, if there is one. */
+  synchronized Optional<Problem> firstProblem() {
+    return Optional.ofNullable(first).map(skipped -> Problem.of(skipped.error()));
   }
 
   /** Returns the fields that the response gets, which are none unless the upload may skip lines. */

@@ -9,13 +9,21 @@ import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.Progress;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** Builds the responses to uploads, which are committed in chunks. */
 final class UploadReply {
   private UploadReply() {}
 
-  /** Returns the response for an upload whose events were all committed. */
+  /**
+   * Returns the response for an upload whose valid events were all committed. If it had only
+   * invalid ones, the mistake is probably in its URL, so it fails.
+   */
   static Reply committed(String topic, ProduceStream stream, SkippedLines skipped) {
+    Optional<Problem> problem = skipped.firstProblem();
+    if (problem.isPresent() && stream.progress().count() == 0) {
+      return failed(problem.get(), stream.progress(), skipped);
+    }
     JsonBuffer out = new JsonBuffer(256);
     PartitionsJson.write(out, stream.cluster(), topic, stream.progress(), skipped.toFields());
     return Reply.json(201, out);

@@ -1450,7 +1450,7 @@ paths:
           in: query
           description: |
             For NDJSON or a JSON array: what to do with a line or element that is not a valid event for the topic. `stop` fails the request.
-            `skip` stores the others, and fails only after it has skipped 1,000. Default: `stop`.
+            `skip` stores the others, and fails only if there are none, or after it has skipped 1,000. Default: `stop`.
           schema: {type: string, enum: [stop, skip]}
         - name: key_missing
           in: query
