@@ -196,6 +196,7 @@ class UndoLossTest {
     assertThat(repeating.text()).contains(name + "-first");
     assertLoss(second, 0, 0);
     assertThat(queue("ready")).containsExactly("3");
+    api.restore(json("{'topics':['$-first']}")).problem(409, "topic_exists");
   }
 
   @Test

@@ -14,6 +14,7 @@ import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RestoreState;
+import io.ottla.storage.topic.TopicOrigin;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +22,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -115,14 +118,18 @@ final class QueueRestorer {
     }
   }
 
-  /** Returns a topic of the queue that was restored from the original. */
+  /** Returns a topic of the queue that shares events with the original through restores. */
   private static Optional<Topic> findCopy(ClusterView view, Queue queue, Topic original) {
+    Set<UUID> ids = ancestry(original).collect(Collectors.toSet());
     return queue.sources().stream()
         .flatMap(source -> view.topic(source.topic()).stream())
-        .filter(
-            topic ->
-                topic.origins().stream().anyMatch(origin -> origin.topicId().equals(original.id())))
+        .filter(topic -> ancestry(topic).anyMatch(ids::contains))
         .findFirst();
+  }
+
+  /** Returns the ids of a topic, and of those from which it was restored. */
+  private static Stream<UUID> ancestry(Topic topic) {
+    return Stream.concat(Stream.of(topic.id()), topic.origins().stream().map(TopicOrigin::topicId));
   }
 
   /** A state cannot gain or lose order by key. The reconciler applies any other change. */

@@ -208,7 +208,18 @@ public final class RestoreBackup {
                     ? ServiceResult.rejected(
                         ServiceError.invalid(
                             "rewind", "a drill has no backup of its own, and cannot be rewound"))
-                    : QueueLosses.ofRewind(cluster).check(request.isForced()).map(_ -> cluster));
+                    : QueueLosses.ofRewind(cluster)
+                        .check(request.isForced())
+                        .mapError(error -> withIrreversibility(error, cluster, selector))
+                        .map(_ -> cluster));
+  }
+
+  /** The same {@code force} allows both losses, so an error that asks for it names both. */
+  private static ServiceError withIrreversibility(
+      ServiceError error, Cluster cluster, BackupSelector selector) {
+    return selector.from().isEmpty() && cluster.backup().isHealthy()
+        ? error
+        : error.withContext("this rewind could not be undone");
   }
 
   private ServiceResult<String> restoreCluster(
