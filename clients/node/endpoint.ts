@@ -26,6 +26,9 @@ export type Reply = { status: number; headers: Headers; text: string };
 const MAX_RETRY_AFTER_MS = 60_000;
 const MAX_QUOTED_CHARS = 200;
 
+/** The errors that occur only before a connection is established. */
+const UNSENT_CODES = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT']);
+
 /** Accepts a response without a body. */
 export const NO_CONTENT = (body: unknown) => body === undefined;
 
@@ -87,7 +90,8 @@ export class Endpoint {
     if (/CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER|UND_ERR_PRX_TLS/.test(String(code))) {
       return new OttlaError({ code: 'tls_failed', detail: `TLS with ${this.#label} failed: ${message}`, may_be_appended: false });
     }
-    return new OttlaError({ code: 'no_response', detail: `No response from ${this.#label}: ${message || code}`, retriable: true });
+    const detail = `No response from ${this.#label}: ${message || code}`;
+    return new OttlaError({ code: 'no_response', detail, retriable: true, may_be_appended: !UNSENT_CODES.has(String(code)) });
   }
 }
 

@@ -57,8 +57,11 @@ export interface StreamEvent<T = unknown> extends StoredEvent<T> {
 /** The position of a published event. `repeated` is true if an earlier request had appended an event with its id. @stable */
 export type Receipt = { cluster: string; partition: number; offset: number; repeated: boolean };
 
-/** Returns the event with a binary key or value in the field that the API has for it. */
+/** Returns the event with a binary key or value in the field that the API has for it. Rejects a `value` that is set to undefined. */
 export function encodeBytes<E extends NewEvent>(event: E): E {
+  if (event && 'value' in event && event.value === undefined && event.value_text == null && event.value_base64 == null) {
+    throw new TypeError('The field "value" is undefined. For an event without a value, omit it or pass null.');
+  }
   let encoded = event;
   for (const field of ['key', 'value'] as const) {
     const bytes = event?.[field];

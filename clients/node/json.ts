@@ -1,5 +1,5 @@
 /** The objects whose content `JSON.stringify` drops. */
-const OPAQUE_TYPES = new Set(['Map', 'Set', 'Promise', 'Blob'].map((name) => `[object ${name}]`));
+const OPAQUE_TYPES = new Set(['Map', 'Set', 'Promise', 'Blob', 'Error'].map((name) => `[object ${name}]`));
 
 /**
  * Encodes a value as JSON.
@@ -32,12 +32,13 @@ export function toBase64(bytes: ArrayBufferView | ArrayBuffer): string {
 
 function problemOf(value: unknown): string | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? undefined : String(value);
+  if (typeof value === 'function' || typeof value === 'symbol') return `a ${typeof value}`;
   if (typeof value !== 'object' || value === null) return undefined;
   const type = typeOf(value);
   if (type === '[object Object]' || type === '[object Array]') return undefined;
   if (type === '[object Date]') return Number.isNaN((value as Date).getTime()) ? 'an invalid date' : undefined;
   if (isBinary(value)) return 'binary data';
-  return OPAQUE_TYPES.has(type) && !('toJSON' in value) ? `a ${type.slice('[object '.length, -1)}` : undefined;
+  return OPAQUE_TYPES.has(type) && !('toJSON' in value) ? `of type ${type.slice('[object '.length, -1)}` : undefined;
 }
 
 /** Unlike `instanceof`, this also works for the objects of another realm, as in Jest. */
