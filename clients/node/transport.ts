@@ -152,10 +152,10 @@ export class Transport {
     try {
       return endpoint.parse(reply, request.expects);
     } catch (error) {
+      if (reply.status === 401 && this.#tokens.isRenewable && !isRenewed) this.#tokens.discard(token); // A gateway may check the token too.
       const isRejected = error instanceof OttlaError && reply.status === 401 && error.code !== 'bad_response';
       if (!isRejected || !this.#tokens.isRenewable) throw error;
       if (isRenewed) throw copyError(error, { detail: `The new token was rejected too: ${error.message}`, retriable: true });
-      this.#tokens.discard(token);
       return this.#sendWithToken(endpoint, request, signal, visit, true);
     }
   }

@@ -63,6 +63,11 @@ describe('the table of retries.md', () => {
 
   it('has rows', () => assert.ok(rows.length >= 18));
 
+  it('a refused connection has appended nothing', async () => {
+    // No process listens on this privileged port, and fetch does not block it.
+    await assert.rejects(new Ottla('http://127.0.0.1:2').request('POST', '/events', {}), { code: 'no_response', mayBeAppended: false });
+  });
+
   for (const { name, reply, code, retriable, mayBeAppended } of rows) {
     it(name, async (t) => {
       const { ottla, requests, warnings } = await startStub(t, (_, index) => (index === 1 ? problem(400, 'last', false) : reply));
@@ -271,12 +276,12 @@ describe('a token function', () => {
     assert.doesNotMatch(warnings.join(), /secret/);
   });
 
-  it('is not called for the 401 of a gateway', async (t) => {
+  it('is called again after the 401 of a gateway', async (t) => {
     let issued = 0;
     const respond = (request, index) => (index === 0 ? gatewayError(401) : stored(request));
     const { ottla } = await startStub(t, respond, { token: () => `t${++issued}` });
     await ottla.publish('t', { value: 1 });
-    assert.equal(issued, 1);
+    assert.equal(issued, 2);
   });
 
   it('that never returns blocks neither the deadline nor the next call', async (t) => {
@@ -343,6 +348,7 @@ describe('values', () => {
       await assert.rejects(ottla.read('t', { maxEvents: bad }), TypeError);
       await assert.rejects(ottla.consume('t', { group: 'g', sessionTimeoutMs: bad }, () => {}), TypeError);
     }
+    for (const value of [undefined, () => 1, Symbol(), new Error('broken')]) await assert.rejects(ottla.publish('t', { value }), TypeError);
     await assert.rejects(ottla.read('t', { waitMs: NaN }), RangeError);
     for (const name of ['lingerMs', 'batchBytes', 'bufferBytes']) assert.throws(() => ottla.producer('t', { [name]: NaN }), RangeError);
     for (const timeoutMs of [NaN, 0, '5']) assert.throws(() => new Ottla('http://localhost', { timeoutMs }), RangeError);

@@ -333,10 +333,12 @@ public final class Transport implements AutoCloseable {
     }
     CompletableFuture<@Nullable String> header = credentials.header();
     Reply reply = exchange(request, awaitAuthorization(header, deadlineNanos), deadlineNanos);
+    if (reply.response().status() == UNAUTHORIZED) {
+      credentials.discard(header); // A gateway may check the token too.
+    }
     if (!isTokenRejected(reply.response())) {
       return reply;
     }
-    credentials.discard(header);
     return exchange(
         request, awaitAuthorization(credentials.header(), deadlineNanos), deadlineNanos);
   }

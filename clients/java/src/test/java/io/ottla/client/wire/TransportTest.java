@@ -216,7 +216,7 @@ class TransportTest {
   }
 
   @Test
-  void secondRejectionIsRetriableAndAGatewaysDoesNotReplaceTheToken() {
+  void secondRejectionIsRetriableAndAGatewaysOnlyReplacesTheToken() {
     server.stub(GET, (_, number) -> number == 1 ? Reply.fromGateway(401) : REJECTED);
     var issued = new AtomicInteger();
     try (var transport =
@@ -226,7 +226,7 @@ class TransportTest {
 
       assertThat(failure.code()).isEqualTo("unauthenticated");
       assertThat(failure.retriable()).isTrue();
-      assertThat(sent("Authorization")).containsExactly("Bearer t1", "Bearer t1", "Bearer t2");
+      assertThat(sent("Authorization")).containsExactly("Bearer t1", "Bearer t2", "Bearer t3");
     }
   }
 
