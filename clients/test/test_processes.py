@@ -13,7 +13,7 @@ from contextlib import suppress
 from pathlib import Path
 from urllib.request import urlopen
 
-from stub_server import NO_RESPONSE, TIMEOUT, StubServer, problem
+from stub_server import NO_RESPONSE, TIMEOUT, Reply, StubServer, event, problem
 
 GEVENT = "from gevent import monkey; monkey.patch_all()\n"
 PRELUDE = """
@@ -139,6 +139,45 @@ class ProcessTest(unittest.TestCase):
         """
         self.assert_stores(["before", "buffered", "published", "sent"], code)
 
+    def test_child_of_a_handler_exits_without_a_request(self):
+        def respond(request):
+            if request.method == "DELETE":
+                return Reply(204)
+            events = [] if "accept" in (request.body or {}) else [event(0, lease="lease", delivery=1)]
+            membership = {"consumer_id": 1, "assignment": [{"topic": "t", "partition": 0}], "revoking": []}
+            return {"cluster": "main", "events": events, "cursor": "c", "committed": True, "lost": [], "lease_ms": 600_000} | membership
+
+        self.server.respond = respond
+        code = """
+            import selectors
+            stop = threading.Event()
+
+            def handle(event):
+                stop.set()
+                in_child(lambda: None)
+
+            async def handle_async(event):
+                handle(event)
+
+            def run(coroutine):
+                # A child would remove its parent's sockets from an epoll instance.
+                with asyncio.Runner(loop_factory=lambda: asyncio.SelectorEventLoop(selectors.SelectSelector())) as runner:
+                    runner.run(coroutine)
+
+            CALL
+        """
+        for call, leaves in [
+            ('ottla.work("q", handle, stop=stop)', 0),
+            ('ottla.work("q", handle, stop=stop, concurrency=2)', 0),
+            ('ottla.consume("t", handle, group="g", stop=stop)', 1),
+            ('run(AsyncOttla(URL).work("q", handle_async, stop=stop))', 0),
+            ('run(AsyncOttla(URL).consume("t", handle_async, group="g", stop=stop))', 1),
+        ]:
+            with self.subTest(call):
+                self.server.requests.clear()
+                self.run_program(code.replace("CALL", call))
+                self.assertEqual([request.method for request in self.server.requests].count("DELETE"), leaves)
+
     def test_stores_buffered_events_at_exit(self):
         for code in [
             'ottla.producer("t", linger=0.2).send(1)',
@@ -146,6 +185,8 @@ class ProcessTest(unittest.TestCase):
             'multiprocessing.get_context("fork").Process(target=lambda: ottla.producer("t", linger=0.2).send(1)).start()',
             'producer = ottla.producer("t"); atexit.register(producer.flush); producer.send(1)',
             'atexit.register(ottla.publish, "t", 1)',
+            'atexit.register(ottla.producer("t", linger=3600).send, 1)',
+            'atexit.register(lambda: asyncio.run(AsyncOttla(URL).producer("t", linger=3600).send(1)))',
         ]:
             with self.subTest(code):
                 self.assert_stores([1], code)
@@ -165,6 +206,43 @@ class ProcessTest(unittest.TestCase):
             asyncio.run(main())
         """
         self.assert_stores([], code)
+
+    def test_exits_after_the_timeout_of_a_close(self):
+        self.server.respond = lambda request: NO_RESPONSE
+        code = """
+            async def main():
+                producer = AsyncOttla(URL, timeout=3600).producer("t")
+                await producer.send(1)
+                await asyncio.gather(producer.close(timeout=0.1), return_exceptions=True)
+
+            asyncio.run(main())
+        """
+        self.assertIn("closed", self.run_program(code))
+
+    def test_lets_a_root_log_handler_send_at_the_debug_level(self):
+        code = """
+            import logging
+            producer, handler = ottla.producer("t"), logging.Handler()
+            handler.emit = lambda record: producer.send(record.getMessage())
+            logging.basicConfig(level=logging.DEBUG, handlers=[handler])
+            logging.info("logged")
+        """
+        self.environment["PYTHONASYNCIODEBUG"] = "1"
+        self.assert_stores(["logged"], code)
+
+    def test_refuses_a_blocking_call_on_the_io_thread(self):
+        code = """
+            from ottla._loop import run_blocking
+
+            async def finalizer():
+                ottla.publish("t", 1)
+
+            try:
+                run_blocking(finalizer())
+            except RuntimeError as error:
+                print(error, file=sys.stderr)
+        """
+        self.assertRegex(self.run_program(code), "^A blocking call.*$")
 
     def test_lets_a_signal_handler_publish_and_flush_while_its_thread_sends(self):
         code = """

@@ -106,6 +106,25 @@ class RetryTest(StubTest):
         with self.assert_fails(code="bad_response"):
             self.ottla.topics.delete("t")
 
+    def test_knows_that_a_request_without_a_connection_has_appended_nothing(self):
+        refusing = self.enterContext(socket.socket())
+        refusing.bind(("127.0.0.1", 0))
+        urls = f"http://127.0.0.1:{refusing.getsockname()[1]},{self.server.url}"
+        self.server.respond = lambda request: problem(404, "topic_not_found")
+        for publish in lambda: Ottla(urls).publish("t", 1), lambda: asyncio.run(AsyncOttla(urls).publish("t", 1)):
+            with self.assert_fails(code="topic_not_found", may_be_appended=False):
+                publish()
+        with patch("socket.getaddrinfo", side_effect=socket.gaierror), self.assert_fails(code="no_response", may_be_appended=False):
+            Ottla("http://ottla.localhost").request("GET", "/topic")
+
+    def test_counts_a_broken_connection_even_if_aiohttp_then_fails_to_open_another(self):
+        listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        call = self.threads.submit(Ottla(f"http://127.0.0.1:{listener.getsockname()[1]}").request, "DELETE", "/topic/t")
+        with listener.accept()[0] as connection:
+            listener.close()
+            connection.recv(1)
+        self.assertTrue(call.exception(TIMEOUT).may_be_appended)
+
     def test_logs_the_first_failure_and_each_change_of_its_cause(self):
         self.server.reply_with(*[problem(503, "first_cause", True)] * 2, problem(503, "second_cause", True))
         self.ottla.publish("t", 1)
@@ -208,6 +227,15 @@ class TokenTest(StubTest):
             Ottla(self.server.url, token=lambda: "token").request("GET", "/topic")
         self.assertEqual(len(self.server.requests), 2)
 
+    def test_calls_the_function_again_after_the_401_of_a_gateway(self):
+        tokens = iter(["expired", "valid"])
+        ottla = Ottla(self.server.url, token=lambda: next(tokens))
+        self.server.reply_with(Reply(401))
+        with self.assert_fails(code="bad_response", retriable=True, may_be_appended=True):
+            ottla.request("GET", "/topic")
+        ottla.publish("t", 1)
+        self.assertEqual([request.headers["Authorization"] for request in self.server.requests], ["Bearer expired", "Bearer valid"])
+
     def test_retries_a_function_that_fails_or_returns_no_token(self):
         results = iter([lambda: 1 / 0, lambda: "secret\n", lambda: "valid"])
         Ottla(self.server.url, token=lambda: next(results)()).publish("t", 1)
@@ -275,6 +303,7 @@ class ValueTest(StubTest):
             lambda number: ottla.publish("t", 1, delay=number),
             lambda number: ottla.producer("t").send(1, partition=number),
             lambda number: ottla.producer("t", linger=number),
+            lambda number: ottla.producer("t").close(timeout=number),
             lambda number: ottla.transaction([NewEvent("t", number)]),
             lambda number: ottla.read("t", wait=number),
             lambda number: ottla.read("t", max_events=number),
@@ -308,6 +337,37 @@ class ProducerTest(StubTest):
             producer.send(1).exception()
         self.log.until("second_kind")
         self.assertEqual(len(self.log.containing("first_kind")), 1)
+
+    def test_raises_a_failure_in_every_flush_that_waits_for_it(self):
+        async def flush_concurrently():
+            ottla = AsyncOttla(self.server.url)
+            producer = ottla.producer("t", linger=3600)
+            await producer.send(1)
+            flushes = [asyncio.create_task(producer.flush()) for _ in range(3)]
+            await asyncio.sleep(0)
+            await ottla.producer("other").flush()  # Calls start in order, so all flushes are waiting after this one.
+            self.stop.set()
+            results = await asyncio.gather(*flushes, return_exceptions=True)
+            return [getattr(result, "code", None) for result in results], await producer.flush()
+
+        self.server.respond = lambda request: self.stop.wait(TIMEOUT) and problem(404, "topic_not_found")
+        self.assertEqual(asyncio.run(flush_concurrently()), (["topic_not_found"] * 3, None))
+
+    def test_fails_the_remaining_events_at_the_timeout_of_a_close(self):
+        self.server.reply_with(NO_RESPONSE)
+        producer = Ottla(self.server.url, timeout=3600).producer("t", linger=0)
+        in_flight = producer.send(1)
+        self.server.until(lambda: self.server.requests)
+        waiting = producer.send(2)
+
+        with self.assert_fails(code="no_response"):
+            producer.close(timeout=0)
+
+        self.assertEqual([future.exception(0).may_be_appended for future in (in_flight, waiting)], [True, False])
+        self.server.until(lambda: self.server.requests[0].is_aborted)
+        producer.send(3)
+        producer.close(timeout=TIMEOUT)
+        self.assertEqual(self.server.values, [3])
 
     def test_keeps_the_smaller_batch_size_after_a_413(self):
         self.server.respond = lambda request: Reply(413) if len(request.body["events"]) > 4 else None
@@ -481,6 +541,14 @@ class ConsumerTest(StubTest):
         self.pages.insert(0, self.page([event(7)], [0, 1], revoking=[2]))
         self.consume(self.ottla.consume, lambda: None)
         self.assertEqual(self.handled, ["0-0", "0-1", "1-0"])
+
+    def test_retries_leaving_until_the_member_is_gone(self):
+        replies = [Reply(502), problem(404, "consumer_not_found")]
+        self.server.respond = lambda request: replies.pop(0) if request.method == "DELETE" else self.respond(request)
+        with patch("ottla._consumer.STOP_SECONDS", TIMEOUT), patch("ottla._member.STOP_SECONDS", TIMEOUT):
+            with patch("ottla._member.warn") as warn:
+                self.ottla.consume("t", lambda event: None, group="g", stop=self.stop)
+        self.assertEqual([replies, warn.mock_calls], [[], []])
 
     def test_commits_while_a_later_handler_of_the_page_runs(self):
         def handle(event):

@@ -16,6 +16,7 @@ from ._jobs import AsyncJobs
 from ._lease import QueueClient
 from ._loop import run_async
 from ._member import GroupOptions
+from ._process import current_process
 from ._producer import AsyncProducer
 from ._reader import Page, TopicReader
 from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks, apply_manifest
@@ -180,6 +181,7 @@ async def _process_pages(reader: GroupReader, handle: Callable[[Event], Awaitabl
         # Checked in the handler's task, because other tasks may block the loop before that starts.
         return await handle(event) if reader.may_handle() else skipped
 
+    owner = current_process()
     try:
         while page := await run_async(reader.next_page()):
             for event in page.events:
@@ -188,4 +190,5 @@ async def _process_pages(reader: GroupReader, handle: Callable[[Event], Awaitabl
                     break
                 on_handled(event, result)
     finally:
-        await run_async(reader.close())
+        if current_process() == owner:  # The child of a handler that forks is no member.
+            await run_async(reader.close())

@@ -16,7 +16,7 @@ from ._errors import OttlaError
 from ._events import NewEvent, Receipt
 from ._lanes import Lane, Lanes
 from ._log import warn
-from ._loop import io_loop
+from ._loop import io_loop, until_stopped
 from ._sender import PendingEvent, Sender
 from ._threads import start_thread
 from ._transport import Request, Transport, has
@@ -56,6 +56,13 @@ class BufferedEvent(PendingEvent):
         self.on_admission: asyncio.Event | None = None
 
 
+@dataclass
+class _FirstFailure:
+    """The first failure since a flush has last raised one. Concurrent flushes share it, so that all of them raise it."""
+
+    error: Exception | None = None
+
+
 class Buffer:
     """Batches a producer's events. An event passes through three places, each with its own thread:
 
@@ -87,13 +94,13 @@ class Buffer:
         # The I/O loop owns the remaining fields.
         self._lanes: Lanes[BufferedEvent] = Lanes()
         self._bytes_in_lanes = 0
-        # Cumulative event counts: events that have left the inbox, and events to send without lingering.
-        self._admitted_count = self._flush_count = 0
+        # Cumulative event counts: events that have left the inbox, events to send without lingering, and events to fail if incomplete.
+        self._admitted_count = self._flush_count = self._closed_count = 0
         self._timer: asyncio.TimerHandle | None = None
         self._dispatched = asyncio.Event()
         self._partition_count = 1
         self._partition_count_expires_at = -math.inf
-        self._failure: Exception | None = None
+        self._failure = _FirstFailure()
         self._logged_kinds: set[str] = set()
 
     def add(self, event: BufferedEvent) -> bool:
@@ -117,16 +124,35 @@ class Buffer:
             event.on_admission = asyncio.Event()
             await event.on_admission.wait()
 
-    async def flush(self) -> None:
-        """See `Producer.flush`."""
-        count = self._admitted_count + len(self._inbox)
+    async def drain(self) -> None:
+        """Sends the buffered events immediately, and waits for their results."""
+        count = self._event_count()
         self._flush_count = max(self._flush_count, count)
         self._dispatch()
         while self._admitted_count < count or self._lanes.first_incomplete() < count:
             await self._dispatched.wait()
-        failure, self._failure = self._failure, None
-        if failure:
-            raise failure
+
+    async def flush(self) -> None:
+        """See `Producer.flush`."""
+        failure = self._failure
+        await self.drain()
+        if failure.error:
+            if self._failure is failure:
+                self._failure = _FirstFailure()
+            raise failure.error
+
+    async def close(self, timeout: float) -> None:
+        """See `Producer.close`."""
+        if not 0 <= timeout < math.inf:
+            raise ValueError(f"timeout must be finite and not negative, but is {timeout}.")
+        self._loop.call_later(timeout, self._give_up, self._event_count())
+        await self.flush()
+
+    def _give_up(self, count: int) -> None:
+        self._closed_count = max(self._closed_count, count)
+
+    def _event_count(self) -> int:
+        return self._admitted_count + len(self._inbox)
 
     def _fits(self, event: BufferedEvent, buffered_bytes: int) -> bool:
         return not buffered_bytes or buffered_bytes + event.size_bytes <= self._limits.buffer_bytes
@@ -210,13 +236,22 @@ class Buffer:
     async def _send(self, lane: Lane[BufferedEvent]) -> None:
         batch = lane.in_flight
         deadline = min(time.monotonic(), batch[-1].queued_at + self._limits.linger) + self._transport.timeout
+
+        def is_closed() -> bool:
+            return batch[0].number < self._closed_count
+
+        # The result of the events that get no other, so that no caller blocks forever.
+        error: Exception = OttlaError("no_response", "The producer was closed.", retriable=True, may_be_appended=not is_closed())
         try:
-            await self._sender.deliver(batch, deadline, lambda: self._report(batch))
-        except Exception as unexpected:  # Complete every future, so that no caller blocks forever.
-            for event in batch:
-                event.result = event.result or unexpected
+            await until_stopped(self._sender.deliver(batch, deadline, lambda: self._report(batch)), is_closed)
+        except Exception as unexpected:
+            error = unexpected
+        for event in batch:
+            event.result = event.result or error
         await self._report(batch).wait()
-        await self._update_partition_count(batch)
+        await until_stopped(self._update_partition_count(batch), is_closed)
+        # Recorded as the batch leaves its lane, so that every flush that waits for the batch sees it.
+        self._failure.error = self._failure.error or next((event.result for event in batch if isinstance(event.result, Exception)), None)
         self._bytes_in_lanes -= sum(event.size_bytes for event in batch)
         lane.in_flight = []
         self._dispatch()
@@ -227,7 +262,7 @@ class Buffer:
         for event in events:
             event.is_reported = True
             if isinstance(event.result, Exception):
-                self._record_failure(event.result)
+                self._log_failure(event.result)
         completed = asyncio.Event()
         if events:
             self._results.put((events, completed.set))
@@ -235,8 +270,7 @@ class Buffer:
             completed.set()
         return completed
 
-    def _record_failure(self, error: Exception) -> None:
-        self._failure = self._failure or error
+    def _log_failure(self, error: Exception) -> None:
         kind = error.code if isinstance(error, OttlaError) else type(error).__name__
         if kind not in self._logged_kinds:
             self._logged_kinds.add(kind)

@@ -16,6 +16,7 @@ from ._job import Job
 from ._lease import QueueClient
 from ._loop import run_blocking, until_stopped
 from ._member import GroupOptions
+from ._process import current_process
 from ._producer import Producer
 from ._reader import Page, TopicReader
 from ._resources import apply_manifest
@@ -299,6 +300,7 @@ class Ottla:
 
 
 def _process_pages(reader: GroupReader, process: Callable[[Event], None]) -> None:
+    owner = current_process()
     try:
         while page := run_blocking(reader.next_page()):
             for event in page.events:
@@ -306,4 +308,5 @@ def _process_pages(reader: GroupReader, process: Callable[[Event], None]) -> Non
                     break
                 process(event)
     finally:
-        run_blocking(reader.close())
+        if current_process() == owner:  # The child of a handler that forks is no member.
+            run_blocking(reader.close())

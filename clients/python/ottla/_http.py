@@ -7,6 +7,7 @@ import re
 import ssl
 from base64 import b64encode
 from collections.abc import Mapping
+from types import SimpleNamespace
 from typing import Any, NamedTuple
 from urllib.parse import SplitResult, unquote, urlsplit
 from urllib.request import getproxies_environment, proxy_bypass_environment  # type: ignore[attr-defined]
@@ -29,6 +30,18 @@ class Response(NamedTuple):
     body: bytes
 
 
+def _trace_connections() -> aiohttp.TraceConfig:
+    """Sets `has_connected` in the context of a request. Its error cannot tell, because aiohttp repeats some requests by itself."""
+
+    async def on_connected(session: object, context: SimpleNamespace, parameters: object) -> None:
+        context.trace_request_ctx["has_connected"] = True
+
+    config = aiohttp.TraceConfig()
+    config.on_connection_create_end.append(on_connected)
+    config.on_connection_reuseconn.append(on_connected)
+    return config
+
+
 class _Pool:
     """The connections of all clients of a process, so that a client that is never closed holds none. Owned by the I/O loop."""
 
@@ -43,6 +56,7 @@ class _Pool:
             cookie_jar=aiohttp.DummyCookieJar(),
             headers={"User-Agent": f"ottla-python/{VERSION}", "Content-Type": "application/json", "Accept-Encoding": "identity"},
             timeout=aiohttp.ClientTimeout(total=None),
+            trace_configs=[_trace_connections()],
         )
         self._request_count += 1
         try:
@@ -103,14 +117,18 @@ class Endpoint:
     async def send(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str], deadline: float) -> Response:
         """Sends one request on the I/O loop, and aborts it at a `time.monotonic` value. Raises `no_response` or `tls_failed`."""
         data = None if body is None else _Body(body)
+        trace = {"has_connected": False}
         try:
             async with asyncio.timeout_at(deadline):
-                return await _POOL.get().send(method, self._url + path, data=data, headers={**self._headers, **headers}, **self._options)
+                return await _POOL.get().send(
+                    method, self._url + path, data=data, headers={**self._headers, **headers}, trace_request_ctx=trace, **self._options
+                )
         except (aiohttp.ClientError, OSError) as error:
             if isinstance(error, ssl.SSLError) and re.search("CERT|WRONG_VERSION_NUMBER", str(error)):
                 raise OttlaError("tls_failed", f"TLS with {self.label} failed: {error}", may_be_appended=False) from None
             reason = str(error) or ("timed out" if isinstance(error, TimeoutError) else type(error).__name__)
-            raise OttlaError("no_response", f"No response from {self.label}: {reason}", retriable=True) from None
+            detail = f"No response from {self.label}: {reason}"
+            raise OttlaError("no_response", detail, retriable=True, may_be_appended=trace["has_connected"]) from None
 
 
 def _find_proxy(url: SplitResult) -> SplitResult | None:

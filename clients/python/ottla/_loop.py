@@ -5,6 +5,7 @@ event loops do, and those may wait for it while they hold any lock.
 """
 
 import asyncio
+import logging
 import queue
 import selectors
 import threading
@@ -27,7 +28,7 @@ def _create_selector() -> selectors.BaseSelector:
     process = current_process()
 
     # Defined this late because gevent replaces the base class, possibly after this module was imported.
-    class Selector(selectors.DefaultSelector):
+    class OttlaSelector(selectors.DefaultSelector):
         def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
             with hidden_event_loop():
                 ready = super().select(timeout)
@@ -36,12 +37,17 @@ def _create_selector() -> selectors.BaseSelector:
                     threading.Event().wait()
                 return ready
 
-    return Selector()
+    return OttlaSelector()
+
+
+# A loop's constructor logs the name of its selector. A log handler that sends the message to Ottla would construct the next loop.
+logging.getLogger("asyncio").addFilter(lambda record: record.args != ("OttlaSelector",))
 
 
 class _IoLoop(asyncio.SelectorEventLoop):
     def __init__(self) -> None:
         super().__init__(_create_selector())
+        self.set_debug(False)  # Otherwise it would call the application's log handlers.
         self._is_claimed = threading.Lock()
         #: A loop has only weak references to its tasks.
         self._tasks: set[asyncio.Task[Any]] = set()
@@ -102,6 +108,9 @@ class IoTask(Generic[_R]):
 
 def run_blocking(coroutine: Coroutine[Any, Any, _R]) -> _R:
     """Runs a coroutine on the I/O loop, and blocks until it has ended. An exception such as `KeyboardInterrupt` cancels it."""
+    if is_on_io_loop():
+        coroutine.close()
+        raise RuntimeError("A blocking call on Ottla's I/O thread, as from a finalizer or a log handler, would wait for itself.")
     # Unlike a future, this queue has no lock that the thread could hold while a signal handler makes another call.
     ended: queue.SimpleQueue[asyncio.Task[_R]] = queue.SimpleQueue()
     call = IoTask(coroutine, ended.put)

@@ -8,6 +8,7 @@ from typing import Any, TypedDict
 from ._errors import OttlaError
 from ._events import encode, milliseconds
 from ._log import warn
+from ._loop import STOP_SECONDS
 from ._reader import Page, SkipLog, page_request, parse_page
 from ._transport import Call, Request, Transport, has, is_empty
 
@@ -110,9 +111,10 @@ class Member:
             if self._joining:
                 await asyncio.gather(self._joining, return_exceptions=True)
             if self.id is not None:
-                await self._transport.call_once(Request("DELETE", f"/consumer/{self.id}", is_empty))
+                await Call(self._transport, STOP_SECONDS).send_with_retries(Request("DELETE", f"/consumer/{self.id}", is_empty))
         except OttlaError as error:
-            warn("Leaving the group failed: consumer_id=%s: %s", self.id, error)
+            if error.code != "consumer_not_found":
+                warn("Leaving the group failed: consumer_id=%s: %s", self.id, error)
         finally:
             self.id = self._joining = self._heartbeats = None
             self._is_leaving = False

@@ -13,6 +13,7 @@ from ._events import Headers, NewEvent, Receipt
 from ._log import warn
 from ._loop import call_soon_if_open, run_async, run_blocking
 from ._process import ProcessLocal
+from ._threads import is_in_atexit
 from ._transport import Transport
 
 _SENDS_PER_YIELD = 100
@@ -23,6 +24,7 @@ class Producer:
 
     It preserves the `send` order within each partition. With a backlog, up to five requests are in flight. The first failure with each
     code is logged. While events are buffered, the producer has a thread, which keeps the process alive and runs the futures' callbacks.
+    In an `atexit` function, that is too late, so there `send` waits for the event's result.
     In a forked child, the producer starts empty: earlier events and their futures belong to the parent.
 
     Stability: stable.
@@ -75,18 +77,29 @@ class Producer:
             except BaseException:
                 event.is_withdrawn = True
                 raise
+        if is_in_atexit():
+            run_blocking(buffer.drain())
         return future
 
     def flush(self) -> None:
-        """Sends the buffered events immediately, and waits for their results. Raises the first error since the last flush.
+        """Sends the buffered events immediately, and waits for their results. Raises the first error that no earlier flush has raised.
+
+        Concurrent flushes all raise that error, whoever sent the event. Callers that share a producer need the future of their `send`.
 
         Raises:
             RuntimeError: In the callback of one of this producer's futures, where it would wait for itself.
         """
+        run_blocking(self._buffer_to_wait_for().flush())
+
+    def close(self, *, timeout: float) -> None:
+        """Like `flush`, but after `timeout` seconds, the events that remain fail with `no_response`. The producer stays usable."""
+        run_blocking(self._buffer_to_wait_for().close(timeout))
+
+    def _buffer_to_wait_for(self) -> Buffer:
         buffer = self._buffer.get()
         if buffer.is_in_callback():
-            raise RuntimeError("flush must not be called in the callback of a send, because it would wait for that callback.")
-        run_blocking(buffer.flush())
+            raise RuntimeError("flush and close must not be called in the callback of a send, because they would wait for that callback.")
+        return buffer
 
 
 def _complete_futures(events: list[BufferedEvent]) -> None:
@@ -155,11 +168,17 @@ class AsyncProducer:
         except BaseException:
             event.is_withdrawn = True
             raise
+        if is_in_atexit():
+            await run_async(buffer.drain())
         return future
 
     async def flush(self) -> None:
-        """Sends the buffered events immediately, and waits for their results. Raises the first error since the last flush."""
+        """See `Producer.flush`. Cancelling it leaves the events in the buffer."""
         await run_async(self._buffer.get().flush())
+
+    async def close(self, *, timeout: float) -> None:
+        """See `Producer.close`."""
+        await run_async(self._buffer.get().close(timeout))
 
 
 def _complete_on_event_loops(events: list[BufferedEvent]) -> None:

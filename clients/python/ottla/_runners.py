@@ -1,4 +1,7 @@
-"""Running a worker's handlers outside the I/O loop: on the calling thread, on threads of their own, or as tasks of the caller's loop."""
+"""Running a worker's handlers outside the I/O loop: on the calling thread, on threads of their own, or as tasks of the caller's loop.
+
+If a handler forks, an exception in the child, such as `SystemExit`, propagates without any cleanup. The worker belongs to the parent.
+"""
 
 import asyncio
 import contextvars
@@ -12,6 +15,7 @@ from ._handler import await_handler, run_handler
 from ._job import AsyncJob, Job
 from ._lease import Lease, QueueClient
 from ._loop import IoTask, call_soon_if_open, run_async
+from ._process import current_process
 from ._threads import start_thread
 from ._worker import Attempt, Worker
 
@@ -21,10 +25,13 @@ def _job_fields(lease: Lease) -> dict[str, Any]:
 
 
 def _call(handle: Callable[[Job], object], attempt: Attempt) -> BaseException | None:
+    owner = current_process()
     try:
         if attempt.begin():
             run_handler(handle, Job(**_job_fields(attempt.lease)))
     except BaseException as error:
+        if current_process() != owner:
+            raise
         return error
     return None
 
@@ -83,14 +90,16 @@ def work_blocking(
         ended.append(task)
         inbox.put(task)
 
+    owner = current_process()
     IoTask(worker.run(), on_done).start()
     try:
         while isinstance(attempt := inbox.get(), Attempt):
             attempt.end(_call(handle, attempt))
     except BaseException:
-        worker.abort(wait_for_handlers=False)
-        while not ended:
-            inbox.get()
+        if current_process() == owner:
+            worker.abort(wait_for_handlers=False)
+            while not ended:
+                inbox.get()
         raise
     ended[0].result()
     if worker.error:
@@ -101,6 +110,7 @@ async def work_async(
     client: QueueClient, handle: Callable[[AsyncJob], Awaitable[object]], concurrency: int, raw: bool, is_stopped: Callable[[], bool]
 ) -> None:
     """See `AsyncOttla.work`."""
+    owner = current_process()
     loop = asyncio.get_running_loop()
     tasks: dict[Attempt, asyncio.Task[BaseException | None]] = {}
 
@@ -109,6 +119,8 @@ async def work_async(
             if attempt.begin():
                 await await_handler(handle, AsyncJob(**_job_fields(attempt.lease)))
         except BaseException as error:
+            if current_process() != owner:
+                raise
             return error
         return None
 
@@ -118,7 +130,8 @@ async def work_async(
 
     def report(attempt: Attempt, task: asyncio.Task[BaseException | None]) -> None:
         del tasks[attempt]
-        attempt.end(asyncio.CancelledError() if task.cancelled() else task.result())
+        if current_process() == owner:
+            attempt.end(asyncio.CancelledError() if task.cancelled() else task.result())
 
     def cancel(attempt: Attempt) -> None:
         # The end of `asyncio.run` cancels all tasks, and a second cancellation would interrupt a handler's cleanup.
@@ -134,8 +147,9 @@ async def work_async(
     try:
         await asyncio.wait([ended])
     except asyncio.CancelledError:
-        worker.abort(wait_for_handlers=True)
-        await asyncio.wait([ended])
+        if current_process() == owner:
+            worker.abort(wait_for_handlers=True)
+            await asyncio.wait([ended])
         raise
     ended.result()
     if worker.error:

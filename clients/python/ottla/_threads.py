@@ -25,6 +25,12 @@ def hidden_event_loop() -> Iterator[None]:
         asyncio._set_running_loop(loop)
 
 
+def is_in_atexit() -> bool:
+    """Returns whether the main thread is the caller, and has already waited for the other threads. It then waits for no new one."""
+    # In Python 3.11, a KeyboardInterrupt inside `main_thread().is_alive()` would mark the main thread as ended.
+    return getattr(threading, "_SHUTTING_DOWN", False) and threading.current_thread() is threading.main_thread()
+
+
 def start_thread(name: str, run: Callable[[], object], *, daemon: bool = True) -> threading.Thread:
     thread = threading.Thread(target=run, name=name, daemon=daemon)
     with hidden_event_loop():

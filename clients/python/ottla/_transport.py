@@ -151,10 +151,11 @@ class Call:
         try:
             return await self._send_to_node(request, token, deadline)
         except OttlaError as error:
-            if origin is None or error.status != 401 or error.code == "bad_response":
+            if origin is None or error.status != 401:
                 raise
             self._transport.tokens.discard(origin)
-            if self._has_repeated_for_token:
+            # A gateway's response does not prove that the request had no effect.
+            if self._has_repeated_for_token or error.code == "bad_response":
                 error.retriable = True
                 raise
         self._has_repeated_for_token = True
