@@ -22,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgePartition;
@@ -31,6 +33,7 @@ import org.apache.kafka.common.message.ShareFetchRequestData.AcknowledgementBatc
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.ShareFetchRequestData.FetchTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ShareFetchResponse;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -171,6 +174,32 @@ class ShareSessionsTest {
     }
   }
 
+  @Test
+  void aWaitingFetchAcquiresNothingAfterItsSessionWasClosed() throws Exception {
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor();
+        var fetches = new KafkaSocket(port);
+        var others = new KafkaSocket(port)) {
+      Future<AbstractResponse> waiting;
+      try (var holder = new KafkaSocket(port)) {
+        assertThat(fetch(holder, "holder", 1, 0)).isTrue();
+        assertThat(fetch(fetches, "m", 0, 0)).isTrue();
+        assertThat(continueSession(fetches, "m", 1, 1)).isEqualTo(Errors.NONE);
+        var batch = new AcknowledgementBatch().setAcknowledgeTypes(List.of(ACCEPT));
+        var request = request("m", new FetchPartition().setAcknowledgementBatches(List.of(batch)));
+        request.setShareSessionEpoch(2).setMaxRecords(1).setMaxWaitMs(HangTimeout.MILLIS);
+        waiting = threads.submit(() -> fetches.call(2, request));
+        await().until(() -> value(queue.counts()).accepted() == 1);
+
+        var close = new ShareAcknowledgeRequestData().setGroupId(queue.queue().name());
+        close.setMemberId("m").setShareSessionEpoch(-1);
+        assertThat(others.call(2, close).errorCounts()).containsOnlyKeys(Errors.NONE);
+      }
+
+      assertThat(hasAcquired((ShareFetchResponse) waiting.get())).isFalse();
+      await().until(() -> value(queue.counts()).inFlight() == 0);
+    }
+  }
+
   /** Adds a partition to a session, and acquires its record if that is available. */
   private Errors continueSession(KafkaSocket socket, String member, int epoch, int partition)
       throws IOException {
@@ -211,8 +240,11 @@ class ShareSessionsTest {
   private boolean fetch(KafkaSocket socket, String member, int partition, int waitMs)
       throws IOException {
     var request = request(member, new FetchPartition().setPartitionIndex(partition));
-    var response =
-        (ShareFetchResponse) socket.call(2, request.setMaxRecords(1).setMaxWaitMs(waitMs));
+    return hasAcquired(
+        (ShareFetchResponse) socket.call(2, request.setMaxRecords(1).setMaxWaitMs(waitMs)));
+  }
+
+  private static boolean hasAcquired(ShareFetchResponse response) {
     return response.data().responses().stream()
         .flatMap(topic -> topic.partitions().stream())
         .anyMatch(data -> !data.acquiredRecords().isEmpty());

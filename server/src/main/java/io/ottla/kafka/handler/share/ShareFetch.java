@@ -102,7 +102,8 @@ final class ShareFetch {
             Math.clamp(request.maxBytes(), 1, FetchBatches.MAX_PARTITION_BYTES),
             Duration.ofMillis(Math.clamp(request.maxWaitMs(), 0, FetchBatches.MAX_WAIT.toMillis())),
             new MemoryReservation(responseMemory.shareOf(call.permissions().claimant())));
-    CompletableFuture<Boolean> waitEnded = new CompletableFuture<>();
+    CompletableFuture<Boolean> waitEnded =
+        fetch.session == null ? new CompletableFuture<>() : fetch.session.beginWait();
     return new Response.Pending(
         () -> {
           try {
@@ -276,7 +277,9 @@ final class ShareFetch {
                   .setAcknowledgeErrorCode(
                       (allSettled ? Errors.NONE : Errors.INVALID_RECORD_STATE).code());
             });
-    putOutcome(result, localQueue, wait);
+    if (result.events().isEmpty() || !session.releaseEventsIfEnded()) {
+      putOutcome(result, localQueue, wait);
+    }
     if (epoch == ShareSession.FINAL_EPOCH
         || subscribed.size() > ServedQueue.MAX_EVENTS_PER_REQUEST) {
       endSession();

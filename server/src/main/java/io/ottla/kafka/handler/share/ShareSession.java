@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentMap;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>All sessions of a member with one broker have the same lease, so its acknowledgements
  *       remain valid after a disconnection or a restart. A new session ends its predecessor, which
  *       therefore cannot release the successor's events later.
+ *   <li>A fetch stops waiting when its session ends. If it has acquired events nevertheless, they
+ *       are released, unless a successor holds the lease.
  * </ul>
  */
 final class ShareSession implements ConnectionSession {
@@ -47,6 +50,9 @@ final class ShareSession implements ConnectionSession {
   // Guarded by this.
   private final Set<PartitionId> partitions = new HashSet<>();
   private int epoch = INITIAL_EPOCH;
+
+  /** Completed to end the wait of the latest ShareFetch. */
+  private CompletableFuture<Boolean> waitEnded = new CompletableFuture<>();
 
   /** The sessions of the connection that holds this one; null once it has ended. */
   private @Nullable Set<ConnectionSession> holder;
@@ -79,7 +85,7 @@ final class ShareSession implements ConnectionSession {
     connection.add(session);
     ShareSession previous = openSessions.put(leaseId, session);
     if (previous != null) {
-      previous.moveTo(null);
+      previous.close();
       session.releaseEvents();
     }
     return session;
@@ -129,12 +135,48 @@ final class ShareSession implements ConnectionSession {
     return OWN_SIZE_IN_PARTITIONS + partitions.size();
   }
 
+  /**
+   * Ends the wait of the previous ShareFetch, and returns a future that completes when that of the
+   * caller must end.
+   */
+  CompletableFuture<Boolean> beginWait() {
+    CompletableFuture<Boolean> next = new CompletableFuture<>();
+    CompletableFuture<Boolean> ended;
+    synchronized (this) {
+      ended = holder == null ? next : waitEnded;
+      waitEnded = next;
+    }
+    ended.complete(true);
+    return next;
+  }
+
   @Override
   public void end() {
-    moveTo(null);
+    close();
     if (openSessions.remove(leaseId, this)) {
       releaseEvents();
     }
+  }
+
+  private void close() {
+    CompletableFuture<Boolean> ended;
+    synchronized (this) {
+      moveTo(null);
+      ended = waitEnded;
+    }
+    ended.complete(true);
+  }
+
+  /**
+   * Releases the lease's events and returns true if it has no open session. Must be called after
+   * acquiring events, because the session may have ended meanwhile.
+   */
+  boolean releaseEventsIfEnded() {
+    boolean hasEnded = !openSessions.containsKey(leaseId);
+    if (hasEnded) {
+      releaseEvents();
+    }
+    return hasEnded;
   }
 
   private void releaseEvents() {
