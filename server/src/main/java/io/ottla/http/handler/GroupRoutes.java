@@ -8,10 +8,15 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
 import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.json.JsonDocument;
+import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.service.Services;
@@ -20,6 +25,7 @@ import io.ottla.service.consumer.GroupDescription;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.monitoring.SummarizeGroups.GroupSummary;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -136,7 +142,20 @@ public final class GroupRoutes {
             services
                 .describeGroups(request.permissions())
                 .describe(cluster, request.pathParameter(0)));
-    return Reply.json(200, GroupJson.of(group));
+    MemoryReservation memory = request.memory().response();
+    JsonBuffer body =
+        JsonDocument.writeReserved(
+                GroupJson.of(group),
+                bytes -> memory.ensureReserved(bytes, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT))
+            .orElseThrow(GroupRoutes::noMemoryForDescription);
+    return Reply.json(200, body);
+  }
+
+  private static ProblemException noMemoryForDescription() {
+    String detail =
+        "There is not enough memory to describe the group. GET /consumer lists its members in"
+            + " pages.";
+    return new ProblemException(new Problem(503, "overloaded", true, detail, Map.of()));
   }
 
   /** {@code DELETE /group/{name}}: deletes a consumer group that has no active members. */

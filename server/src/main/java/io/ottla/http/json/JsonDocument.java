@@ -1,5 +1,9 @@
 package io.ottla.http.json;
 
+import java.io.OutputStream;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -13,6 +17,7 @@ import tools.jackson.databind.json.JsonMapper;
  * already contain JSON. Thread-safe.
  */
 public final class JsonDocument {
+  private static final int MAX_BUFFER_BYTES = Integer.MAX_VALUE - 8;
   private static final JsonMapper MAPPER =
       JsonMapper.builder(Json.newFactory())
           .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
@@ -29,5 +34,47 @@ public final class JsonDocument {
   public static JsonBuffer write(Record document) {
     byte[] json = MAPPER.writeValueAsBytes(document);
     return new JsonBuffer(json.length + 1).raw(json, 0, json.length);
+  }
+
+  /**
+   * Serializes a record that may be much larger than its objects, because they share strings. Reads
+   * it twice, in order to allocate only one buffer of the exact size, with room for a newline.
+   *
+   * @param reserve reserves the buffer's size in bytes, and returns whether it has succeeded
+   * @return empty if the memory could not be reserved
+   */
+  public static Optional<JsonBuffer> writeReserved(Record document, LongPredicate reserve) {
+    var length = new AtomicLong();
+    MAPPER.writeValue(new Sink((_, from, to) -> length.addAndGet(to - from)), document);
+    long capacityBytes = length.get() + 1;
+    if (capacityBytes > MAX_BUFFER_BYTES || !reserve.test(capacityBytes)) {
+      return Optional.empty();
+    }
+    var buffer = new JsonBuffer((int) capacityBytes);
+    MAPPER.writeValue(new Sink(buffer::raw), document);
+    return Optional.of(buffer);
+  }
+
+  @FunctionalInterface
+  private interface RangeConsumer {
+    void accept(byte[] bytes, int from, int to);
+  }
+
+  private static final class Sink extends OutputStream {
+    private final RangeConsumer consumer;
+
+    Sink(RangeConsumer consumer) {
+      this.consumer = consumer;
+    }
+
+    @Override
+    public void write(int value) {
+      consumer.accept(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) {
+      consumer.accept(bytes, offset, offset + length);
+    }
   }
 }

@@ -48,6 +48,7 @@ public final class RequestBudget implements AutoCloseable {
   private long sharedBytes;
   private long usedBytes;
   private long leasedBytes;
+  private long reservedResponseBytes;
   private long requestElements;
   private boolean hasStarted;
   private long startNanos;
@@ -119,6 +120,17 @@ public final class RequestBudget implements AutoCloseable {
     reserve(count * RESPONSE_ELEMENT_BYTES);
   }
 
+  /**
+   * Reserves memory for objects and for their part of the serialized response, for a handler that
+   * can report a lack of it to the client. Returns false and reserves nothing if too little is
+   * free.
+   */
+  public boolean reserveWithResponse(long heapBytes, long responseBytes) {
+    boolean isReserved = reserve(heapBytes + responseBytes, GROWTH_TIMEOUT);
+    reservedResponseBytes += isReserved ? responseBytes : 0;
+    return isReserved;
+  }
+
   private boolean reserve(long bytes, Duration timeout) {
     long missingBytes = usedBytes + bytes - allowanceBytes - sharedBytes;
     if (missingBytes > 0) {
@@ -166,7 +178,8 @@ public final class RequestBudget implements AutoCloseable {
     if (copiedBytes < 0 || totalBytes < 0) {
       throw new BudgetExceededException("the response exceeds 2 GiB");
     }
-    reserve(Math.max(copiedBytes, totalBytes - leasedBytes));
+    long bytes = Math.max(copiedBytes, totalBytes - leasedBytes);
+    reserve(Math.max(0, bytes - reservedResponseBytes));
   }
 
   /**
@@ -201,5 +214,6 @@ public final class RequestBudget implements AutoCloseable {
     allowanceBytes = 0;
     sharedBytes = 0;
     usedBytes = 0;
+    reservedResponseBytes = 0;
   }
 }

@@ -161,6 +161,14 @@ public record MemoryBudget(
   }
 
   /**
+   * Returns the maximum size of one consumer group's subscriptions, summed over its members. It is
+   * the part of the memory for responses that a consumer's token can use to describe the group.
+   */
+  public long groupSubscriptionBytes() {
+    return responseBytes / 3 * 2;
+  }
+
+  /**
    * Returns the maximum number of incoming webhooks. They use the headroom, and at most a tenth as
    * much memory as requests, which is 1% of the heap.
    */

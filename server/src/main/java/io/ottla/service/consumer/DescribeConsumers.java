@@ -18,6 +18,7 @@ import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.GroupSize;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.metadata.Consumer;
@@ -32,6 +33,9 @@ import java.util.TreeMap;
 
 /** Describes one consumer, or lists the members of all groups. Thread-safe. */
 public final class DescribeConsumers {
+  /** A page ends before the topic names of its consumers exceed this size. */
+  private static final long MAX_PAGE_TOPIC_BYTES = 1 << 20;
+
   private final TopicResolver resolver;
   private final GroupCoordinators coordinators;
   private final ConsumerLookup consumerLookup;
@@ -46,6 +50,10 @@ public final class DescribeConsumers {
   private record MemberActivity(String cluster, MemberKey key, Member member, long lastSeenMs) {
     String sortKey() {
       return PageRequest.keyOf(cluster, key.group(), key.memberId());
+    }
+
+    long topicBytes() {
+      return GroupSize.listBytes(member.subscription().topics());
     }
   }
 
@@ -79,7 +87,9 @@ public final class DescribeConsumers {
       }
     }
     return ServiceResult.ok(
-        page.select(allMembers.stream(), MemberActivity::sortKey).map(this::toSummary));
+        page.select(allMembers.stream(), MemberActivity::sortKey)
+            .limitSize(MAX_PAGE_TOPIC_BYTES, MemberActivity::topicBytes, MemberActivity::sortKey)
+            .map(this::toSummary));
   }
 
   /** Returns the members of the consumer groups in this data group that the caller may describe. */

@@ -62,15 +62,27 @@ public final class CoordinatorErrors {
       case GroupError.ForeignCursor _ ->
           ServiceError.invalid("cursor", "the cursor belongs to another consumer or group");
       case GroupError.MemoryLimitExceeded(var exceeded) -> exceeded.toError();
-      case GroupError.AssignmentTooLarge() ->
-          ServiceError.of(
-              ErrorCode.ASSIGNMENT_TOO_LARGE,
-              "the assignment would exceed the partition limit per consumer; subscribe to fewer"
-                  + " topics, or start other members of the group first");
+      case GroupError.AssignmentTooLarge() -> assignmentTooLarge();
+      case GroupError.SubscriptionsTooLarge(long limitBytes) -> subscriptionsTooLarge(limitBytes);
       case GroupError.FilterDiffers(String memberId) -> filterDiffers(memberId);
       case GroupError.GroupActive() ->
           ServiceError.of(ErrorCode.GROUP_ACTIVE, "the group has active members");
     };
+  }
+
+  private static ServiceError assignmentTooLarge() {
+    return ServiceError.of(
+        ErrorCode.ASSIGNMENT_TOO_LARGE,
+        "the assignment would exceed the partition limit per consumer; subscribe to fewer"
+            + " topics, or start other members of the group first");
+  }
+
+  private static ServiceError subscriptionsTooLarge(long limitBytes) {
+    return ServiceError.of(
+        ErrorCode.ASSIGNMENT_TOO_LARGE,
+        "the topic names of all members of the group would exceed "
+            + limitBytes
+            + " bytes; use fewer members or topics, or raise --memory");
   }
 
   private static ServiceError filterDiffers(String memberId) {

@@ -12,6 +12,7 @@ import io.ottla.state.group.classic.KafkaGroupReply.Ready;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupDraft;
+import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.decision.GroupExpiration;
 import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.decision.Memberships;
@@ -113,10 +114,11 @@ public final class ConsumerCoordinator {
     if (isChanged || hasReleased || !rebalances.isUpToDate(request.group(), topics)) {
       rebalance(draft, topics, nowMs);
     }
-    if ((isJoining || isChanged) && isTooLarge(draft)) {
+    error = isJoining || isChanged ? checkSize(draft) : Optional.empty();
+    if (error.isPresent()) {
       removeSession(request.group(), member.id());
       rebalances.invalidate(request.group());
-      return rejected(KafkaGroupError.GROUP_FULL);
+      return rejected(error.get());
     }
     Member rebalanced = draft.group().member(member.id()).orElse(null);
     if (rebalanced == null) {
@@ -150,12 +152,17 @@ public final class ConsumerCoordinator {
   }
 
   /**
-   * Returns whether the draft exceeds the memory or record size limit. A pattern can match more
-   * topics than fit in one record.
+   * Returns an error if the draft exceeds the limit on subscriptions, memory or records. A pattern
+   * can match more topics than fit in one record.
    */
-  private boolean isTooLarge(GroupDraft draft) {
-    return GroupChecks.checkSize(draft).isPresent()
-        || !draft.records().stream().allMatch(GroupSize::fitsRecordLimit);
+  private static Optional<KafkaGroupError> checkSize(GroupDraft draft) {
+    Optional<GroupError> error = GroupChecks.checkSize(draft);
+    if (error.orElse(null) instanceof GroupError.SubscriptionsTooLarge) {
+      return Optional.of(KafkaGroupError.SUBSCRIPTIONS_TOO_LARGE);
+    }
+    return error.isPresent() || !draft.records().stream().allMatch(GroupSize::fitsRecordLimit)
+        ? Optional.of(KafkaGroupError.GROUP_FULL)
+        : Optional.empty();
   }
 
   /**

@@ -1,10 +1,13 @@
 package io.ottla.state.group;
 
+import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
+import io.ottla.state.group.model.GroupRecord;
+import io.ottla.state.group.model.GroupSize;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.Optional;
@@ -15,6 +18,9 @@ import java.util.Set;
  * an error, or empty if it passes. Stateless.
  */
 final class GroupChecks {
+  private static final long MAX_SUBSCRIPTION_BYTES =
+      MemoryBudget.ofThisProcess().groupSubscriptionBytes();
+
   private GroupChecks() {}
 
   static Optional<GroupError> validatePoll(
@@ -67,14 +73,26 @@ final class GroupChecks {
   }
 
   /**
-   * Returns an error if the draft exceeds the record size or memory limit. Applies only to changes
-   * that a client requests.
+   * Returns an error if the draft exceeds the limit on records, subscriptions or memory. Applies
+   * only to changes that a client requests.
    */
   static Optional<GroupError> checkSize(GroupDraft draft) {
     if (draft.isRebalanceSkipped()) {
       return Optional.of(new GroupError.AssignmentTooLarge());
     }
+    if (growsBeyondSubscriptionLimit(draft)) {
+      return Optional.of(new GroupError.SubscriptionsTooLarge(MAX_SUBSCRIPTION_BYTES));
+    }
     return draft.checkMemory().map(GroupError.MemoryLimitExceeded::new);
+  }
+
+  /** The memory limit counts a shared list of topics once, so it does not bound the repetitions. */
+  private static boolean growsBeyondSubscriptionLimit(GroupDraft draft) {
+    if (draft.records().stream().noneMatch(GroupRecord.MemberSet.class::isInstance)) {
+      return false;
+    }
+    long bytes = GroupSize.subscriptionBytes(draft.group());
+    return bytes > MAX_SUBSCRIPTION_BYTES && bytes > GroupSize.subscriptionBytes(draft.original());
   }
 
   static Optional<GroupError> checkHttpProtocol(Group group) {

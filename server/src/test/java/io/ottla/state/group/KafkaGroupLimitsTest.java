@@ -2,6 +2,7 @@ package io.ottla.state.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.state.group.classic.ClassicRequest.Join;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.classic.KafkaGroupError;
@@ -73,6 +74,21 @@ class KafkaGroupLimitsTest {
     assertThat(joinClassicGroup("b", 401, 1_000))
         .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.SUBSCRIPTIONS_TOO_LARGE));
     assertThat(joinClassicGroup("a", 1_000, 1_000)).isInstanceOf(KafkaGroupReply.Waiting.class);
+  }
+
+  @Test
+  void aSharedListOfTopicsCountsForEachMemberOfAConsumerGroup() {
+    context.failOver(); // without a limit on the state
+    List<String> topics = names(5_000, 240);
+    long memberBytes = topics.stream().mapToLong(name -> name.length() + 3).sum();
+    long fitting = MemoryBudget.ofThisProcess().groupSubscriptionBytes() / memberBytes;
+    for (int i = 0; i < fitting; i++) {
+      assertThat(joinConsumerGroup("m" + i, topics)).isInstanceOf(KafkaGroupReply.Ready.class);
+    }
+
+    assertThat(joinConsumerGroup("next", topics))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.SUBSCRIPTIONS_TOO_LARGE));
+    assertThat(joinConsumerGroup("m0", topics)).isInstanceOf(KafkaGroupReply.Ready.class);
   }
 
   @Test

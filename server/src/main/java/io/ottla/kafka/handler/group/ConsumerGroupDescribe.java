@@ -86,8 +86,11 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
   }
 
   private static DescribedGroup describe(CoordinatedGroup group, RequestBudget budget) {
-    GroupSizes.reserveDescription(group, budget);
     Group state = group.persisted();
+    Errors error = GroupSizes.reserveDescription(group, /* encodesSubscriptions= */ false, budget);
+    if (error != Errors.NONE) {
+      return errorResult(state.name(), error, GroupSizes.NO_MEMORY_MESSAGE);
+    }
     return new DescribedGroup()
         .setGroupId(state.name())
         .setGroupState(GroupStates.state(group))

@@ -3,7 +3,6 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -56,7 +55,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
             .describe(call.broker().cluster(), groupId);
     return switch (result) {
       case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
-          describe(group, call.budget())
+          describe(call, group)
               .setAuthorizedOperations(
                   GroupOperations.of(
                       call.broker(),
@@ -76,8 +75,16 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
     };
   }
 
-  private static DescribedGroup describe(CoordinatedGroup group, RequestBudget budget) {
-    GroupSizes.reserveDescription(group, budget);
+  private static DescribedGroup describe(Call<?> call, CoordinatedGroup group) {
+    Errors error =
+        GroupSizes.reserveDescription(group, /* encodesSubscriptions= */ true, call.budget());
+    if (error != Errors.NONE) {
+      return new DescribedGroup()
+          .setGroupId(group.persisted().name())
+          .setErrorCode(error.code())
+          .setErrorMessage(
+              call.version() < GROUP_NOT_FOUND_VERSION ? null : GroupSizes.NO_MEMORY_MESSAGE);
+    }
     DescribedGroup description =
         new DescribedGroup()
             .setGroupId(group.persisted().name())

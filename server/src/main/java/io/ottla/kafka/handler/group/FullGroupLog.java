@@ -27,8 +27,7 @@ final class FullGroupLog {
           KafkaGroupError.MEMBER_TOO_LARGE,
           "the subscription or assignment of one member is too large",
           KafkaGroupError.SUBSCRIPTIONS_TOO_LARGE,
-          "no memory to send all subscriptions to its leader; raise --memory, or use"
-              + " group.protocol=consumer");
+          "no memory to send the subscriptions of all members in one response; raise --memory");
 
   // Guarded by this.
   private final Map<KafkaGroupError, Long> lastLoggedNanos = new EnumMap<>(KafkaGroupError.class);

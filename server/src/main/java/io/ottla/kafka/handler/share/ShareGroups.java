@@ -5,6 +5,7 @@ import static io.ottla.kafka.handler.topic.Administration.toKafkaUuid;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.handler.group.GroupErrors;
 import io.ottla.kafka.handler.group.GroupOperations;
+import io.ottla.kafka.handler.group.GroupSizes;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
@@ -21,9 +22,12 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.queue.ShareMembers;
 import io.ottla.service.queue.ShareMembers.ShareMember;
 import io.ottla.state.metadata.Topic;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -55,6 +59,9 @@ public final class ShareGroups {
 
   /** Estimated heap size of a partition number in a list. */
   private static final int PARTITION_BYTES = 24;
+
+  /** Estimated size of a member's topic without its name and partitions, on the heap or sent. */
+  private static final int TOPIC_BYTES = 24;
 
   private ShareGroups() {}
 
@@ -208,23 +215,53 @@ public final class ShareGroups {
     return new Response.Ready(new ShareGroupDescribeResponse(response));
   }
 
+  /** The members share the objects for a topic, but the response repeats it for each of them. */
+  private static Errors reserveDescription(
+      List<ShareMember> members, List<Topic> topics, RequestBudget budget) {
+    Map<String, Long> bytesByTopic = new HashMap<>();
+    for (Topic topic : topics) {
+      long partitionBytes = (long) Integer.BYTES * topic.partitions();
+      bytesByTopic.put(topic.name(), TOPIC_BYTES + 2L * topic.name().length() + partitionBytes);
+    }
+    long heapBytes = 0;
+    long responseBytes = 0;
+    for (ShareMember member : members) {
+      heapBytes += GroupSizes.MEMBER_BYTES + (long) TOPIC_BYTES * member.topics().size();
+      responseBytes += GroupSizes.MEMBER_BYTES;
+      for (String topic : member.topics()) {
+        responseBytes += bytesByTopic.getOrDefault(topic, 0L);
+      }
+    }
+    return GroupSizes.reserve(heapBytes, responseBytes, budget);
+  }
+
   private static void describeGroup(
       DescribedGroup group, Call<ShareGroupDescribeRequestData> call, ServedQueue queue) {
-    for (ShareMember member : call.services().shareMembers().membersOf(queue)) {
+    List<ShareMember> members = call.services().shareMembers().membersOf(queue);
+    List<Topic> topics = queue.topics();
+    Errors error = reserveDescription(members, topics, call.budget());
+    if (error != Errors.NONE) {
+      group.setErrorCode(error.code()).setErrorMessage(GroupSizes.NO_MEMORY_MESSAGE);
+      return;
+    }
+    List<ShareGroupDescribeResponseData.TopicPartitions> assignments = new ArrayList<>();
+    for (Topic topic : topics) {
+      assignments.add(
+          new ShareGroupDescribeResponseData.TopicPartitions()
+              .setTopicName(topic.name())
+              .setTopicId(toKafkaUuid(topic.id()))
+              .setPartitions(partitions(topic, call.budget())));
+    }
+    for (ShareMember member : members) {
       call.budget().step();
-      call.budget().reserveElements(1);
       Set<String> subscribed = new HashSet<>(member.topics());
       var description = new ShareGroupDescribeResponseData.Member().setMemberId(member.id());
       description.setMemberEpoch(EPOCH).setClientId(member.clientId()).setClientHost(member.host());
-      for (Topic topic :
-          queue.filtered(partition -> subscribed.contains(partition.topic().name())).topics()) {
-        var assignment =
-            new ShareGroupDescribeResponseData.TopicPartitions().setTopicName(topic.name());
-        assignment
-            .setTopicId(toKafkaUuid(topic.id()))
-            .setPartitions(partitions(topic, call.budget()));
-        description.assignment().topicPartitions().add(assignment);
-        description.subscribedTopicNames().add(topic.name());
+      for (var assignment : assignments) {
+        if (subscribed.contains(assignment.topicName())) {
+          description.assignment().topicPartitions().add(assignment);
+          description.subscribedTopicNames().add(assignment.topicName());
+        }
       }
       group.members().add(description);
     }

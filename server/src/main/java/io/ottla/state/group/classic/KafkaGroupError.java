@@ -25,7 +25,7 @@ public enum KafkaGroupError {
   TOO_MANY_MEMBERS,
   /** The subscriptions or the assignment of one classic member would not fit in a record. */
   MEMBER_TOO_LARGE,
-  /** The subscriptions of all classic members would not fit in the response to their leader. */
+  /** The subscriptions of all members would not fit in one response. */
   SUBSCRIPTIONS_TOO_LARGE,
   /**
    * The coordinator lacks the member's state, typically after a coordinator change, so the member

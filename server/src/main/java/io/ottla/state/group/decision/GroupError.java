@@ -48,6 +48,9 @@ public sealed interface GroupError {
   /** A member's assignment would exceed the record size limit. */
   record AssignmentTooLarge() implements GroupError {}
 
+  /** The subscriptions of all members would together exceed their limit. */
+  record SubscriptionsTooLarge(long limitBytes) implements GroupError {}
+
   /**
    * The request's filter differs from the one that a member has.
    *

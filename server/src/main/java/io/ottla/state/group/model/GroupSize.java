@@ -4,6 +4,7 @@ import io.ottla.state.group.model.Member.Ownership;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -39,6 +40,9 @@ public final class GroupSize {
    * topic name.
    */
   private static final int JSON_ENTRY_BYTES = 128;
+
+  /** The quotes and the comma of a name in JSON, which exceed Kafka's prefix for its length. */
+  private static final int NAME_DELIMITER_BYTES = 3;
 
   private static final long MAX_JSON_BYTES_PER_CHAR = 6;
 
@@ -92,6 +96,28 @@ public final class GroupSize {
     return bytes + names.stream().mapToLong(name -> STRING_BYTES + 2L * name.length()).sum();
   }
 
+  /**
+   * Returns the size of the group's subscriptions when the list of topics is repeated for each
+   * member, as in its description and in the records of separate decisions.
+   */
+  public static long subscriptionBytes(Group group) {
+    Map<List<String>, Long> bytesByList = TopicLists.newMap();
+    long bytes = 0;
+    for (Member member : group.members().values()) {
+      bytes += bytesByList.computeIfAbsent(member.subscription().topics(), GroupSize::listBytes);
+    }
+    return bytes;
+  }
+
+  /** Returns the serialized size of a list of names. */
+  public static long listBytes(List<String> names) {
+    long bytes = 0;
+    for (String name : names) {
+      bytes += name.getBytes(StandardCharsets.UTF_8).length + NAME_DELIMITER_BYTES;
+    }
+    return bytes;
+  }
+
   /** Counts unassigned partitions too, so that moving a partition never needs more memory. */
   private static long subscribedPartitions(Group group) {
     return group.members().isEmpty() || group.header().isEmpty()
@@ -123,9 +149,7 @@ public final class GroupSize {
   private static long jsonBytes(Member member) {
     long bytes = member.metadata().getBytes(StandardCharsets.UTF_8).length;
     bytes += MAX_JSON_BYTES_PER_CHAR * member.subscription().filter().orElse("").length();
-    for (String topic : member.subscription().topics()) {
-      bytes += topic.length() + 3;
-    }
+    bytes += listBytes(member.subscription().topics());
     for (Ownership ownership : member.owned().values()) {
       bytes += JSON_ENTRY_BYTES + ownership.topic().length();
     }

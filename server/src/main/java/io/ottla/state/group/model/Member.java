@@ -87,9 +87,11 @@ public record Member(
   public Member filterTopics(Predicate<String> topicFilter) {
     SortedMap<TopicPartition, Ownership> retained = new TreeMap<>(owned);
     retained.values().removeIf(ownership -> !topicFilter.test(ownership.topic()));
-    return withOwned(retained)
-        .withSubscription(
-            subscription.withTopics(subscription.topics().stream().filter(topicFilter).toList()));
+    List<String> topics = subscription.topics().stream().filter(topicFilter).toList();
+    // If all topics match, keep the list that the members share.
+    return topics.size() == subscription.topics().size()
+        ? withOwned(retained)
+        : withOwned(retained).withSubscription(subscription.withTopics(topics));
   }
 
   /**

@@ -1836,7 +1836,7 @@ paths:
           description: |
             - `partition_out_of_range`: the topic has no such partition.
             - `offset_beyond_end`: the offset is past `end_offset`, so it belongs to another topic, or to data that was lost.
-            - `assignment_too_large`: the assignment would exceed the partition limit per consumer.
+            - `assignment_too_large`: the assignment, or the subscriptions of the group, would be too large.
             - `invalid_filter`: the filter has an error at `line` and `column`.
           content:
             application/problem+json:
@@ -1964,7 +1964,7 @@ paths:
               x-codes: [filter_differs, group_protocol]
         '422':
           description: |
-            - `assignment_too_large`: the assignment would exceed the partition limit per consumer.
+            - `assignment_too_large`: the assignment, or the subscriptions of the group, would be too large.
             - `invalid_filter`: the filter has an error at `line` and `column`.
           content:
             application/problem+json:
@@ -1979,7 +1979,7 @@ paths:
       tags: [Consumers]
       x-stability: stable
       summary: List the consumers
-      description: Includes consumers that use the Kafka protocol.
+      description: Includes consumers that use the Kafka protocol. A page ends early if its consumers subscribe to many topics.
       parameters:
         - name: cluster
           in: query
@@ -2069,7 +2069,7 @@ paths:
         '404': {$ref: '#/components/responses/ConsumerNotFound'}
         '409': {$ref: '#/components/responses/NotAssigned'}
         '422':
-          description: '`assignment_too_large`: the assignment would exceed the partition limit per consumer'
+          description: '`assignment_too_large`: the assignment, or the subscriptions of the group, would be too large'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
