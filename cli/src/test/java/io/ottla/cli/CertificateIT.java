@@ -117,7 +117,7 @@ class CertificateIT {
           .contains("CN=shop", "forbidden");
       assertThat(cli.run(asClient("stranger", "topic", "list")).err()).contains("CN=stranger");
       assertThat(cli.run("topic", "list", "--cacert", certFile("ca.pem").toString()).err())
-          .contains("token", "certificate");
+          .contains("Set OTTLA_TOKEN", "certificate");
     } finally {
       server.kill();
     }

@@ -28,6 +28,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidTxnStateException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.protocol.Errors;
@@ -332,8 +333,9 @@ class KafkaTransactionsIT {
                   .expect(200)
                   .findValuesAsString("value"))
           .containsExactly("4");
+      // Kafka answers the same, as StateMachinesIT shows.
       assertThatThrownBy(slowProducer::commitTransaction)
-          .isInstanceOf(ProducerFencedException.class);
+          .isInstanceOf(InvalidTxnStateException.class);
     }
   }
 

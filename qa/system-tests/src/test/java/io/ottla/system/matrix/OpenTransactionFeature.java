@@ -64,8 +64,7 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
               this::runsNewTransactions);
       case ADD_PARTITIONS ->
           List.of(this::deliversNewEvent, this::commitUnblocksReaders, this::runsNewTransactions);
-      case RESTORE -> List.of(this::backupOmitsOnlyTransaction, this::runsNewTransactions);
-      case RESTORE_CLUSTER ->
+      case RESTORE, RESTORE_CLUSTER ->
           List.of(this::isAborted, this::producerIsFenced, this::runsNewTransactions);
       case OFFLOAD, RESTART, CRASH_AND_REBUILD ->
           List.of(this::commitUnblocksReaders, this::runsNewTransactions);
@@ -150,13 +149,6 @@ final class OpenTransactionFeature extends KafkaTransactionFeature {
     topic.deleteEvents().expect(200);
 
     assertReadable();
-  }
-
-  private void backupOmitsOnlyTransaction() throws Exception {
-    assertReadable("old", "stable", "blocked");
-    commit();
-    assertReadable("old", "stable", "blocked");
-    queue.assertDelivers("blocked");
   }
 
   private void isAborted() throws Exception {
