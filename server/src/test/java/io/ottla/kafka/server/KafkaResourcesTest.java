@@ -310,7 +310,7 @@ class KafkaResourcesTest {
     var create = new CreateTopicsRequestData().setTimeoutMs(60_000);
     create.topics().add(newTopic("wide", 200));
     assertSucceeds(5, create);
-    for (int i = 0; i < 10; i++) {
+    for (int i = 0; i < 30; i++) {
       assertSucceeds(1, new SampleRequests("wide", "q", "m" + i, "", 0).joinShareGroup());
     }
     var validate = new CreateTopicsRequestData().setValidateOnly(true);
@@ -325,7 +325,6 @@ class KafkaResourcesTest {
             new DescribeTopicPartitionsRequestData().setResponsePartitionLimit(1),
             new DescribeLogDirsRequestData().setTopics(null),
             new ElectLeadersRequestData().setTopicPartitions(null),
-            new ShareGroupDescribeRequestData().setGroupIds(List.of("q")),
             validate)) {
       if (isAnswered(versionOf(request), request)) {
         answered.add(request);
@@ -333,6 +332,9 @@ class KafkaResourcesTest {
     }
 
     assertThat(answered).isEmpty();
+    var describe = new ShareGroupDescribeRequestData().setGroupIds(List.of("q"));
+    assertThat(connect().logIn("operator").call(1, describe).errorCounts())
+        .containsOnlyKeys(Errors.GROUP_MAX_SIZE_REACHED);
   }
 
   private static int versionOf(ApiMessage request) {
