@@ -51,7 +51,7 @@ class GroupConsumeLoopTest {
   }
 
   private static String event(int partition, int offset) {
-    return "{\"topic\":\"t\",\"partition\":%d,\"offset\":%d,\"uid\":\"u\",\"timestamp\":1,\"value\":\"%s\"}"
+    return "{\"topic\":\"t\",\"partition\":%s,\"offset\":%s,\"uid\":\"u\",\"timestamp\":1,\"value\":\"%s\"}"
         .formatted(partition, offset, "x".repeat(10_000));
   }
 
