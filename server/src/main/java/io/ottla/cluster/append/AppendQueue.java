@@ -13,7 +13,8 @@ import java.util.concurrent.locks.LockSupport;
  * <h2>Invariants</h2>
  *
  * An item is never both queued and in flight. Items are drained in insertion order, and can be
- * withdrawn only while queued.
+ * withdrawn only while queued. A <em>deferred</em> item causes no proposal until it is flushed, and
+ * precedes the other items of the next one.
  *
  * <h2>Limits</h2>
  *
@@ -27,9 +28,12 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class AppendQueue {
   /** Makes {@link #await} park without a timer, which would wake another thread twice. */
-  static final long NO_TIMEOUT = Long.MAX_VALUE;
+  private static final long NO_TIMEOUT = Long.MAX_VALUE;
 
   private static final int NEVER = Integer.MAX_VALUE;
+
+  /** Leaves space for the largest append, even if a leader adds more to a forwarded proposal. */
+  private static final int MAX_DEFERRED_BYTES = 32 * 1024;
 
   private final AccumulatorLimits limits;
 
@@ -43,6 +47,12 @@ final class AppendQueue {
   private final ArrayDeque<PendingItem> blocked = new ArrayDeque<>();
 
   private long queuedBytes;
+
+  private final List<PendingItem> deferred = new ArrayList<>();
+  private int deferredBytes;
+
+  /** Whether {@link #awaitAny} must return even without items. */
+  private boolean isWoken;
 
   /** The items of the current proposal, including completed ones. Empty between proposals. */
   private List<PendingItem> inFlight = List.of();
@@ -99,6 +109,50 @@ final class AppendQueue {
     }
     for (int i = admitted; i < items.size(); i++) {
       reject(items.get(i), reason);
+    }
+  }
+
+  /** Adds a deferred item or, if there are too many, an ordinary one. Never blocks. */
+  void addDeferred(PendingItem item) {
+    synchronized (lock) {
+      if (!closed && deferredBytes + item.sizeBytes() <= MAX_DEFERRED_BYTES) {
+        deferred.add(item);
+        deferredBytes += item.sizeBytes();
+        return;
+      }
+    }
+    add(List.of(item));
+  }
+
+  /** Turns the deferred items into ordinary ones, at the head of the queue. */
+  void flushDeferred() {
+    boolean wake;
+    synchronized (lock) {
+      queuedBytes += deferredBytes;
+      removeDeferred().reversed().forEach(queue::addFirst);
+      wake = consumeWakeup();
+    }
+    if (wake) {
+      wakeSender.run();
+    }
+  }
+
+  private List<PendingItem> removeDeferred() {
+    List<PendingItem> items = new ArrayList<>(deferred);
+    deferred.clear();
+    deferredBytes = 0;
+    return items;
+  }
+
+  /** Makes the current or the next call of {@link #awaitAny} return. */
+  void wake() {
+    boolean wake;
+    synchronized (lock) {
+      isWoken = true;
+      wake = consumeWakeup();
+    }
+    if (wake) {
+      wakeSender.run();
     }
   }
 
@@ -212,6 +266,18 @@ final class AppendQueue {
   }
 
   /**
+   * Blocks until an item is queued, or the queue is woken or closed. Returns whether one is queued.
+   * Only the sender thread may call this.
+   */
+  boolean awaitAny() {
+    await(1, NO_TIMEOUT);
+    synchronized (lock) {
+      isWoken = false;
+      return !queue.isEmpty();
+    }
+  }
+
+  /**
    * Blocks until {@code count} items or enough bytes for a full proposal are queued, the queue is
    * closed, or the timeout elapses. Only the sender thread may call this.
    */
@@ -241,14 +307,32 @@ final class AppendQueue {
   }
 
   private boolean isReady(int count) {
-    return closed || queue.size() >= count || queuedBytes >= limits.targetProposalBytes();
+    return closed
+        || (isWoken && count == 1)
+        || queue.size() >= count
+        || queuedBytes >= limits.targetProposalBytes();
   }
 
   /**
-   * Removes the oldest items, up to the target proposal size, and marks them in flight. Returns at
-   * least one item unless the queue is empty.
+   * The items of a proposal.
+   *
+   * @param deferredCount the number of leading items that were deferred
    */
-  List<PendingItem> drain() {
+  record Drained(List<PendingItem> items, int deferredCount) {}
+
+  /** Removes only the deferred items, and marks them in flight. */
+  List<PendingItem> drainDeferred() {
+    synchronized (lock) {
+      inFlight = removeDeferred();
+      return inFlight;
+    }
+  }
+
+  /**
+   * Removes the deferred items, and the oldest others up to the target proposal size, and marks
+   * them in flight. Returns at least one item unless the queue is empty.
+   */
+  Drained drain() {
     List<PendingItem> items = new ArrayList<>();
     int proposalBytes = 0;
     synchronized (lock) {
@@ -261,10 +345,12 @@ final class AppendQueue {
         proposalBytes += sizeBytes;
         queuedBytes -= sizeBytes;
       }
+      int deferredCount = deferred.size();
+      items.addAll(0, removeDeferred());
       inFlight = items;
       signalBlocked();
+      return new Drained(items, deferredCount);
     }
-    return items;
   }
 
   /** Clears the in-flight items after all of them have completed. */
@@ -279,7 +365,8 @@ final class AppendQueue {
     List<PendingItem> remaining;
     synchronized (lock) {
       closed = true;
-      remaining = new ArrayList<>(queue);
+      remaining = removeDeferred();
+      remaining.addAll(queue);
       queue.clear();
       queuedBytes = 0;
       signalBlocked();

@@ -68,6 +68,21 @@ final class PendingControl extends PendingItem {
     }
   }
 
+  /**
+   * Returns whether the commands complete in time. An interrupt ends the wait, and is preserved.
+   */
+  boolean completesWithin(Duration timeout) {
+    long endNanos = System.nanoTime() + timeout.toNanos();
+    waiter = Thread.currentThread();
+    while (!future.isDone()
+        && endNanos - System.nanoTime() > 0
+        && !Thread.currentThread().isInterrupted()) {
+      LockSupport.parkNanos(this, endNanos - System.nanoTime());
+    }
+    waiter = null;
+    return future.isDone();
+  }
+
   private CommandResult expire(BooleanSupplier withdraw) {
     if (withdraw.getAsBoolean()) {
       completeNotAppended(Reason.TIMED_OUT, "timed out in the append queue");

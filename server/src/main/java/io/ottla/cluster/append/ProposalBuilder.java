@@ -2,7 +2,6 @@ package io.ottla.cluster.append;
 
 import io.ottla.cluster.append.PartitionAppend.Events;
 import io.ottla.state.datagroup.DataCommand;
-import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -14,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Encodes queued items as the payload of one Raft entry. Small appends to the same partition are
+ * Converts queued items to the commands of one Raft entry. Small appends to the same partition are
  * merged into one record batch, while batches built by the caller or the client stay separate. An
  * instance is used once, on the sender thread.
  */
@@ -33,8 +32,8 @@ final class ProposalBuilder {
     this.builders = builders;
   }
 
-  /** Returns the entry's payload, and sets the command index of each item. */
-  static ByteBuffer build(List<PendingItem> items, BatchBuilders builders) {
+  /** Returns the entry's commands as a mutable list, and sets the command index of each item. */
+  static List<DataCommand> build(List<PendingItem> items, BatchBuilders builders) {
     ProposalBuilder proposal = new ProposalBuilder(builders);
     for (int i = 0; i < items.size(); i++) {
       switch (items.get(i)) {
@@ -43,7 +42,7 @@ final class ProposalBuilder {
       }
     }
     proposal.finishOpenBatches();
-    return DataEntryCodec.encode(proposal.commands);
+    return proposal.commands;
   }
 
   private void add(PendingControl control) {

@@ -2,6 +2,7 @@ package io.ottla.cluster.append;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.append.TakeSource.Take;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Appended;
@@ -12,6 +13,11 @@ import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.KafkaBatches;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.DedupToken;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueCommand.TakeMode;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.queue.RetryPolicy;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.DueTime;
 import io.ottla.testkit.HangTimeout;
@@ -66,6 +72,30 @@ class AccumulatorTest {
     assertThat(second.await()).isEqualTo(new Appended(1));
     assertThat(third.await()).isEqualTo(new Appended(0));
     assertThat(fourth.await()).isEqualTo(new Appended(2));
+  }
+
+  @Test
+  void deferredCommandAndAddedTakeShareTheProposalOfAnAppend() {
+    var key = new QueueKey(TOPIC, 0, 1);
+    var rules = new QueueRules(1000, RetryPolicy.DEFAULT, false, 0);
+    var ack = new DataCommand.OfQueue(key, AckAndTake.ofAcks(rules, List.of()));
+    var take = new AckAndTake(rules, 1, 1, TakeMode.NEW, false, List.of(), 1);
+    accumulator.setTakeSource(
+        commands -> commands.isEmpty() ? List.of() : List.of(new Take(key, take, _ -> {})));
+    List<DataCommand> proposed = new ArrayList<>();
+
+    accumulator.submitDeferred(
+        List.of(ack),
+        () -> {
+          assertThat(accumulator.hasQueued()).isFalse();
+          accumulator.append(appendOf(0, "job"));
+          ScriptedGroup.Submission submission = group.next();
+          proposed.addAll(submission.commands());
+          submission.succeed();
+          return true;
+        });
+
+    assertThat(proposed).hasSize(3).startsWith(ack).endsWith(new DataCommand.OfQueue(key, take));
   }
 
   @Test
