@@ -120,6 +120,7 @@ class PackageDependenciesTest {
               List.of(
                   "listener",
                   "append",
+                  "dispatch",
                   "api",
                   "directory",
                   "directory.layout",
@@ -264,7 +265,10 @@ class PackageDependenciesTest {
         dependencies()
             .filter(edge -> isIn(edge.from(), "service") && isIn(edge.to(), "cluster"))
             .filter(
-                edge -> !isInAny(edge.to(), names("cluster.api cluster.append cluster.listener")))
+                edge ->
+                    !isInAny(
+                        edge.to(),
+                        names("cluster.api cluster.append cluster.dispatch cluster.listener")))
             .map(Dependency::from);
 
     assertThat(importers)

@@ -1,6 +1,8 @@
 package io.ottla.cluster.api;
 
 import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.dispatch.JobDispatcher;
+import io.ottla.cluster.dispatch.WorkerLender;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -120,6 +122,14 @@ public interface DataGroup {
 
   /** Returns the accumulator that batches concurrent appends into proposals for the leader. */
   Accumulator accumulator();
+
+  /** Returns the dispatcher, which serves waiting queue workers while the leader is local. */
+  JobDispatcher dispatcher();
+
+  /** Returns what serves them while it is remote. Empty if the deployment is single-node. */
+  default Optional<WorkerLender> lender() {
+    return Optional.empty();
+  }
 
   /**
    * Advances a partition's log start offset, and blocks for the result. This may take several

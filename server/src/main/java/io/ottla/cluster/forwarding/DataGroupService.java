@@ -3,10 +3,13 @@ package io.ottla.cluster.forwarding;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.dispatch.BorrowedWorkers;
+import io.ottla.cluster.dispatch.LendRequest;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChangesRequest;
 import io.ottla.cluster.forwarding.PartitionReadRequest.ReadResponse;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.replication.rpc.RpcDispatcher;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionRead;
@@ -15,6 +18,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Handles requests that other nodes forward to the local leader of a data group. Thread-safe. */
 final class DataGroupService extends LeaderService {
@@ -23,6 +27,7 @@ final class DataGroupService extends LeaderService {
 
   private final ServingCluster cluster;
   private final PartitionChangeTracker changeTracker;
+  private final BorrowedWorkers borrowedWorkers;
 
   DataGroupService(
       ForwardingReplicationGroup group,
@@ -31,6 +36,7 @@ final class DataGroupService extends LeaderService {
     super(group);
     this.cluster = cluster;
     this.changeTracker = changeTracker;
+    this.borrowedWorkers = new BorrowedWorkers(cluster.dataGroup(group.number()).dispatcher());
     dispatcher.register(PartitionReadRequest.class, this::read);
     dispatcher.register(PartitionChangesRequest.class, this::changes);
     dispatcher.registerSubtypes(LeaderQuery.class, this::query);
@@ -40,6 +46,16 @@ final class DataGroupService extends LeaderService {
   ProposalOutcome handleProposal(long term, ByteBuffer payload) throws IOException {
     DataGroup dataGroup = cluster.dataGroup(group.number());
     return dataGroup.accumulator().submitInTerm(term, DataEntryCodec.decode(payload));
+  }
+
+  @Override
+  byte[] handleLend(long term, ByteBuffer body, CompletableFuture<?> disconnected)
+      throws IOException {
+    var ofCall = new RpcDispatcher();
+    ofCall.register(
+        LendRequest.class,
+        request -> borrowedWorkers.handle(request, () -> isLeaderInTerm(term), disconnected));
+    return ofCall.dispatch(body);
   }
 
   private LeaderReplica localLeader() throws IOException {

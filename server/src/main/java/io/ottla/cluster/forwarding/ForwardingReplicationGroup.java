@@ -1,5 +1,6 @@
 package io.ottla.cluster.forwarding;
 
+import io.ottla.cluster.dispatch.WorkerLender;
 import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
 import io.ottla.cluster.membership.BrokersStatus.LeaderStatus;
 import io.ottla.cluster.membership.PeerTransport;
@@ -122,6 +123,14 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
 
   private void notifyListeners() {
     listeners.forEach(Thread::startVirtualThread);
+  }
+
+  /** Creates the lender of this node's waiting queue workers. */
+  WorkerLender newLender() {
+    var lender =
+        new WorkerLender(transport.id(), this::leaderClient, () -> localLeadership().isPresent());
+    onLeadershipChange(lender::onLeadershipChange);
+    return lender;
   }
 
   /** Returns the leader if it is in this process. */

@@ -1,6 +1,8 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.dispatch.LendRequest;
+import io.ottla.cluster.dispatch.WorkerLender;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -35,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>Invariant: a proposal is sent at most once. It is reported as not appended only if none of its
  * bytes were sent, or if the leader returns that outcome.
  */
-final class LeaderClient {
+final class LeaderClient implements WorkerLender.RemoteLeader {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderClient.class);
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -126,6 +128,13 @@ final class LeaderClient {
     } catch (IOException e) {
       throw failure(e);
     }
+  }
+
+  @Override
+  public LendRequest.LendResponse lend(LendRequest request) throws IOException {
+    ByteBuffer body = ByteBuffer.wrap(RpcCodec.encodeRequest(request));
+    PeerConnection connection = acquire(request.sequence() == 0);
+    return RpcCodec.decodeResponse(request, call(connection, LeaderRpc.LEND, body, READ_TIMEOUT));
   }
 
   private ByteBuffer callReadOnly(ByteBuffer body) throws IOException {

@@ -1,5 +1,6 @@
 package io.ottla.cluster.forwarding;
 
+import io.ottla.cluster.dispatch.LendRequest;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.RpcRequest;
@@ -18,10 +19,12 @@ import java.util.Optional;
  * int64.
  */
 enum LeaderRpc {
-  /** Proposes an entry. This is the only RPC that modifies state, so it is never retried. */
+  /** Proposes an entry. Never retried. */
   PROPOSE(2),
   /** A read-only {@link RpcRequest}. */
-  REQUEST(3);
+  REQUEST(3),
+  /** A {@link LendRequest}. Never retried. */
+  LEND(4);
 
   /** How long a leader waits for leadership confirmation, or for a change during a long poll. */
   static final Duration MAX_WAIT = Duration.ofSeconds(2);

@@ -1,5 +1,6 @@
 package io.ottla.cluster.forwarding;
 
+import io.ottla.platform.result.Done;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
@@ -8,6 +9,8 @@ import io.ottla.replication.rpc.RpcDispatcher;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 
 /**
  * The server side of {@link LeaderRpc}. A request is served only while this node is the group's
@@ -27,6 +30,16 @@ abstract class LeaderService implements PeerService {
   abstract ProposalOutcome handleProposal(long term, ByteBuffer payload)
       throws IOException, InterruptedException;
 
+  /**
+   * Handles a {@link LeaderRpc#LEND}, and blocks for its response.
+   *
+   * @param disconnected completes if the connection closes before the response
+   */
+  byte[] handleLend(long term, ByteBuffer body, CompletableFuture<?> disconnected)
+      throws IOException {
+    throw new IOException("group " + group.number() + " has no queues");
+  }
+
   final void requireConfirmedLeadership() throws IOException {
     if (!group.confirmLeadership(System.nanoTime(), true)) {
       throw LeaderRpc.notLeader("this node could not confirm its leadership");
@@ -35,17 +48,50 @@ abstract class LeaderService implements PeerService {
 
   @Override
   public final ConnectionHandler newHandler() {
-    return request -> {
+    return new Connection();
+  }
+
+  private final class Connection implements ConnectionHandler {
+    /** That of the running {@link LeaderRpc#LEND}, or else unused. */
+    private volatile CompletableFuture<Done> disconnected = new CompletableFuture<>();
+
+    @Override
+    public Frame handle(Frame request) throws IOException {
       try {
-        return Frame.of(request.kind(), handleRequest(request));
+        return Frame.of(request.kind(), handleRequest(request, disconnected));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IOException("this node is stopping", e);
       }
-    };
+    }
+
+    /** Keeps the connection's thread reading, so that no job goes to the workers of a dead node. */
+    @Override
+    public CompletableFuture<Frame> handleAsync(Frame request) throws IOException {
+      if (LeaderRpc.of(request) != LeaderRpc.LEND) {
+        return CompletableFuture.completedFuture(handle(request));
+      }
+      return CompletableFuture.supplyAsync(
+          () -> {
+            try {
+              return handle(request);
+            } catch (IOException e) {
+              throw new CompletionException(e);
+            } finally {
+              disconnected = new CompletableFuture<>();
+            }
+          },
+          Thread::startVirtualThread);
+    }
+
+    @Override
+    public void close() {
+      disconnected.complete(Done.DONE);
+    }
   }
 
-  private byte[] handleRequest(Frame request) throws IOException, InterruptedException {
+  private byte[] handleRequest(Frame request, CompletableFuture<?> disconnected)
+      throws IOException, InterruptedException {
     LeaderRpc rpc = LeaderRpc.of(request);
     ByteBuffer body = request.body();
     long term = body.getLong();
@@ -55,6 +101,9 @@ abstract class LeaderService implements PeerService {
           isLeaderInTerm(term)
               ? handleProposal(term, body.slice())
               : new ProposalOutcome.NotAppended(notLeaderMessage));
+    }
+    if (rpc == LeaderRpc.LEND && isLeaderInTerm(term)) {
+      return handleLend(term, body, disconnected);
     }
     byte[] response;
     try {
@@ -71,7 +120,7 @@ abstract class LeaderService implements PeerService {
     return response;
   }
 
-  private boolean isLeaderInTerm(long term) {
+  final boolean isLeaderInTerm(long term) {
     return group.localLeadership().filter(leadership -> leadership.term() == term).isPresent();
   }
 }

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.dispatch.WorkerLender;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.partition.PartitionId;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteDataGroup {
   private final ForwardingReplicationGroup group;
   private final ServingCluster cluster;
+  private final WorkerLender lender;
   private final Supplier<Optional<PartitionReader>> localReplica;
   private final PartitionChangeTracker changeTracker = new PartitionChangeTracker();
   private final AtomicReference<@Nullable RemotePartitionReader> reader = new AtomicReference<>();
@@ -30,11 +32,16 @@ public final class RemoteDataGroup {
       Supplier<Optional<PartitionReader>> localReplica) {
     this.group = group;
     this.cluster = cluster;
+    this.lender = group.newLender();
     this.localReplica = localReplica;
   }
 
   public ForwardingReplicationGroup group() {
     return group;
+  }
+
+  public WorkerLender lender() {
+    return lender;
   }
 
   Runnable serve() {

@@ -7,8 +7,10 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.directory.space.Shortage;
+import io.ottla.cluster.dispatch.JobDispatcher;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
@@ -37,6 +39,7 @@ public abstract class ClusterDataGroup implements DataGroup {
   private final int number;
   private final ReplicationGroup replication;
   private final Accumulator accumulator;
+  private final JobDispatcher dispatcher;
   private final List<Broker> replicas;
   private final DiskSpaceMonitor spaceMonitor;
 
@@ -45,12 +48,14 @@ public abstract class ClusterDataGroup implements DataGroup {
       ReplicationGroup replication,
       Accumulator accumulator,
       List<Broker> replicas,
-      DiskSpaceMonitor spaceMonitor) {
+      DiskSpaceMonitor spaceMonitor,
+      GuardedClock clock) {
     this.number = number;
     this.replication = replication;
     this.accumulator = accumulator;
     this.replicas = replicas;
     this.spaceMonitor = spaceMonitor;
+    this.dispatcher = JobDispatcher.attachTo(accumulator, this::localLeader, clock::now);
   }
 
   @Override
@@ -66,6 +71,11 @@ public abstract class ClusterDataGroup implements DataGroup {
   @Override
   public final Accumulator accumulator() {
     return accumulator;
+  }
+
+  @Override
+  public final JobDispatcher dispatcher() {
+    return dispatcher;
   }
 
   @Override

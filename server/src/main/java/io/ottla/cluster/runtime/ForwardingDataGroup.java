@@ -3,9 +3,11 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.cluster.dispatch.WorkerLender;
 import io.ottla.cluster.forwarding.RemoteDataGroup;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.transport.BrokerLink;
 import io.ottla.replication.transport.ClusterNetwork;
@@ -29,8 +31,9 @@ final class ForwardingDataGroup extends ClusterDataGroup {
       Accumulator accumulator,
       List<Broker> replicas,
       DiskSpaceMonitor spaceMonitor,
+      GuardedClock clock,
       RemoteDataGroup remote) {
-    super(number, network.group(number), accumulator, replicas, spaceMonitor);
+    super(number, network.group(number), accumulator, replicas, spaceMonitor, clock);
     this.network = network;
     this.remote = remote;
   }
@@ -48,6 +51,11 @@ final class ForwardingDataGroup extends ClusterDataGroup {
   @Override
   public boolean hasRemoteLeader() {
     return remote.group().hasRemoteLeader();
+  }
+
+  @Override
+  public Optional<WorkerLender> lender() {
+    return Optional.of(remote.lender());
   }
 
   @Override

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.datagroup.LeaderReplica;
@@ -22,8 +23,9 @@ final class LocalDataGroup extends ClusterDataGroup {
       ReplicationGroup replication,
       Accumulator accumulator,
       List<Broker> replicas,
-      DiskSpaceMonitor spaceMonitor) {
-    super(number, replication, accumulator, replicas, spaceMonitor);
+      DiskSpaceMonitor spaceMonitor,
+      GuardedClock clock) {
+    super(number, replication, accumulator, replicas, spaceMonitor, clock);
   }
 
   @Override

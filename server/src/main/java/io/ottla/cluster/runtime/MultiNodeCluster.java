@@ -3,7 +3,6 @@ package io.ottla.cluster.runtime;
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
@@ -200,6 +199,7 @@ final class MultiNodeCluster implements ClusterMode {
         Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
         members.replicasOf(spec),
         components.spaceMonitor(),
+        cluster.clock(),
         leaders.dataGroup(spec.number()));
   }
 
@@ -210,7 +210,7 @@ final class MultiNodeCluster implements ClusterMode {
 
   @Override
   public PartitionListener partitionListener(int group, PartitionListener local) {
-    return new ForwardingListener(local, cluster.waiters(), leaders.dataGroup(group));
+    return new ForwardingListener(local, leaders.dataGroup(group));
   }
 
   @Override
@@ -362,18 +362,12 @@ final class MultiNodeCluster implements ClusterMode {
     }
   }
 
-  /**
-   * Also wakes remote readers, and local queue workers, since a queue change may have been
-   * submitted on another node.
-   */
-  private record ForwardingListener(
-      PartitionListener local, PartitionWaiters waiters, RemoteDataGroup remote)
+  /** Also wakes remote readers. */
+  private record ForwardingListener(PartitionListener local, RemoteDataGroup remote)
       implements PartitionListener {
     @Override
     public void onQueueChange(QueueKey key) {
       local.onQueueChange(key);
-      waiters.wake(key.topicId(), key.partition());
-      remote.onPartitionChanged(new PartitionId(key.topicId(), key.partition()));
     }
 
     @Override

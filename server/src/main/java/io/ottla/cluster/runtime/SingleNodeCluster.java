@@ -82,7 +82,8 @@ final class SingleNodeCluster implements ClusterMode {
         components.network().group(spec.number()),
         Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
         members.replicasOf(spec),
-        components.spaceMonitor());
+        components.spaceMonitor(),
+        cluster.clock());
   }
 
   @Override
@@ -90,7 +91,6 @@ final class SingleNodeCluster implements ClusterMode {
     return new MetadataStateMachine(metadata::publish, (_, _) -> {});
   }
 
-  /** Queue workers need no listener here: the submitter of a queue change wakes them. */
   @Override
   public PartitionListener partitionListener(int group, PartitionListener local) {
     return local;

@@ -3,7 +3,6 @@ package io.ottla.service.queue;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.cluster.api.QueueQuery;
-import io.ottla.cluster.api.QueueQuery.Due;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Duration;
 import java.util.List;
@@ -139,13 +138,13 @@ final class PartitionRotation {
     private boolean selectNext(
         List<QueuePartition> partitions,
         boolean isRemote,
-        Function<QueuePartition, Optional<Due>> dueCounts) {
+        Function<QueuePartition, Optional<Long>> dueCounts) {
       long startIndex = isRemote ? nextRemoteIndex : nextLocalIndex;
       for (int i = 0; i < partitions.size(); i++) {
         int index = Math.floorMod(startIndex + i, partitions.size());
         QueuePartition partition = partitions.get(index);
         if (partition.group().hasRemoteLeader() == isRemote) {
-          long dueCount = dueCounts.apply(partition).map(Due::count).orElse(0L);
+          long dueCount = dueCounts.apply(partition).orElse(0L);
           if (dueCount > 0) {
             setCurrent(partition.key(), index, isRemote, dueCount);
             return true;

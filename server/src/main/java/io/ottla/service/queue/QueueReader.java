@@ -12,6 +12,7 @@ import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
@@ -54,11 +55,18 @@ public final class QueueReader {
    *
    * <p>Unless the queue is ordered, events that the bucket cannot supply now are deferred. The
    * result is then {@code BUCKET_UNAVAILABLE} only if there is no other event.
+   *
+   * @param firstBatches the result of a read at the first leased offset, if the caller has one
    */
   ServiceResult<List<QueueEvent>> readLeased(
-      QueuePartition partition, AckAndTake take, AckAndTakeResult taken, ReadLimits limits) {
+      QueuePartition partition,
+      AckAndTake take,
+      AckAndTakeResult taken,
+      Optional<PartitionRead> firstBatches,
+      ReadLimits limits) {
     RangeReader reader = new RangeReader(partition.cluster(), limits);
     reader.expedited = taken.expedited();
+    reader.firstBatches = firstBatches.orElse(null);
     taken.delivered().forEach(range -> reader.read(partition, range));
     if (!reader.unreadAcks.isEmpty()) {
       // If this fails, the events are redelivered when the lease expires.
@@ -127,6 +135,9 @@ public final class QueueReader {
     /** See {@link AckAndTakeResult#expedited}. */
     List<DeliveryRange> expedited = List.of();
 
+    /** Replaces the first read. Null after that. */
+    @Nullable PartitionRead firstBatches;
+
     RangeReader(ServingCluster cluster, ReadLimits limits) {
       collector = new RecordCollector(cluster, limits);
     }
@@ -192,7 +203,7 @@ public final class QueueReader {
         throws IOException {
       DecodedBatch batch;
       try {
-        batch = batchAt(partition, firstOffset, collector::allocate);
+        batch = nextBatch(partition, firstOffset);
       } catch (ReadTarget.TargetFullException e) {
         collector.stopForBuffer(e.requiredBytes());
         stopReason = RecordCollector.memoryExhaustedError();
@@ -220,6 +231,28 @@ public final class QueueReader {
         unreadAcks.add(new Ack(AckType.SKIP, range.lease(), firstOffset, ++offset));
       }
       return offset;
+    }
+
+    private @Nullable DecodedBatch nextBatch(QueuePartition partition, long offset)
+        throws IOException {
+      PartitionRead known = firstBatches;
+      firstBatches = null;
+      if (!(known instanceof PartitionRead.Batches(ByteBuffer bytes, var offsets))
+          || !bytes.hasRemaining()) {
+        return batchAt(partition, offset, collector::allocate);
+      }
+      // The bytes are a slice of a larger message, which the cache must not retain.
+      RecentBatches.Source copy =
+          (_, _, _, target) ->
+              new PartitionRead.Batches(
+                  target.allocate(bytes.remaining()).put(bytes.duplicate()).flip(), offsets);
+      return batchCache.batchAt(
+          copy,
+          partition.cluster().historyId(),
+          partition.id(),
+          offset,
+          false,
+          collector::allocate);
     }
 
     /** Adds an event, or else sets {@link #stopReason}. */

@@ -1,24 +1,33 @@
 package io.ottla.service.queue;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.cluster.api.QueueQuery;
+import io.ottla.cluster.append.Accumulator;
+import io.ottla.cluster.dispatch.ProposedTake;
+import io.ottla.cluster.dispatch.WorkerPool;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
-import io.ottla.service.queue.WorkerWaitQueues.Reservation;
+import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +39,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A request takes events only after its acknowledgements, or in the same entry. An
  * acknowledgement that ends a lease therefore shows that no earlier attempt has taken any. Other
  * requests that may be retries must first ask every partition for their lease.
+ *
+ * <p>While other workers are idle, no job is due, and a worker would have to wait anyway. It then
+ * joins them without a search, and its acceptance waits for a proposal that it can share.
  *
  * <p>A queue has at most one <em>suspect</em> in flight, which is an event that may have crashed
  * its workers. Each partition ensures that for itself. A take that has leased a suspect then
@@ -43,9 +55,21 @@ public final class TakeEvents {
    */
   private static final long SUSPECT_DELAY_MS_PER_PARTITION = 300;
 
+  /** A shorter wait could end before a leader has found a job that was already due. */
+  private static final Duration MIN_WAIT_WITHOUT_SEARCH = Duration.ofMillis(500);
+
   private final PartitionRotation rotation = new PartitionRotation();
-  private final WorkerWaitQueues waitQueues = new WorkerWaitQueues();
+  private final WaitingWorkers waitingWorkers = new WaitingWorkers();
   private final QueueReader reader;
+
+  /** Completing a value ends the wait of a request, as its retry does. */
+  private final Map<LeaseKey, CompletableFuture<Done>> waits = new ConcurrentHashMap<>();
+
+  /** The {@link System#nanoTime} at which half of a lease from a remote leader has elapsed. */
+  private final Cache<LeaseKey, Long> leaseMidpoints =
+      Caffeine.newBuilder().maximumSize(2000).executor(Runnable::run).build();
+
+  private record LeaseKey(UUID queueId, long lease) {}
 
   public TakeEvents(QueueReader reader) {
     this.reader = reader;
@@ -83,6 +107,28 @@ public final class TakeEvents {
         WaitingClient client) {
       this(lease, mode, acks, limits, client, false, false, false);
     }
+
+    /** Returns a command that takes the request's events from a partition, with a new take id. */
+    public AckAndTake newTake(QueueRules rules) {
+      return newTake(rules, 0, TakeMode.NEW, List.of());
+    }
+
+    private AckAndTake newTake(
+        QueueRules rules, int minEvents, TakeMode takeMode, List<Ack> withAcks) {
+      return new AckAndTake(
+          rules,
+          lease,
+          Math.max(limitsUnder(rules).maxEvents(), minEvents),
+          takeMode,
+          prefersUntried,
+          withAcks,
+          ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE),
+          isLeaseTagged);
+    }
+
+    private ReadLimits limitsUnder(QueueRules rules) {
+      return isConcurrent && rules.ordered() ? limits.withMaxEvents(1) : limits;
+    }
   }
 
   /**
@@ -99,16 +145,30 @@ public final class TakeEvents {
 
   /**
    * Applies the acknowledgements, then takes events. Blocks until at least one event is available,
-   * the request's maximum wait elapses or the client disconnects.
+   * the request's maximum wait elapses, the client disconnects or this node receives a retry.
    */
   public TakeResult take(ServedQueue queue, TakeRequest request) throws InterruptedException {
     TakeOperation operation = new TakeOperation(queue, request);
-    operation.acknowledgeAndTake();
-    operation.awaitEvents();
-    return new TakeResult(
-        operation.ackResults,
-        operation.events,
-        Optional.ofNullable(operation.needsEvents() ? operation.bucketError : operation.error));
+    var key = new LeaseKey(queue.queue().id(), request.lease());
+    var earlier = operation.maxEvents == 0 ? null : waits.put(key, operation.cancelled);
+    if (earlier != null && request.mode() == TakeMode.WORKER_RETRY) {
+      earlier.complete(Done.DONE);
+    }
+    try {
+      operation.acknowledgeAndTake();
+      operation.awaitEvents();
+      return operation.toResult();
+    } finally {
+      waits.remove(key, operation.cancelled);
+    }
+  }
+
+  /** Reads the events of a {@link TakeRequest#newTake} that was added to a proposal. May block. */
+  public TakeResult receive(
+      ServedQueue queue, TakeRequest request, AckAndTake command, ProposedTake proposed) {
+    TakeOperation operation = new TakeOperation(queue, request);
+    operation.receive(command, proposed);
+    return operation.toResult();
   }
 
   /** The state of a single take. Confined to the request's thread. */
@@ -117,6 +177,7 @@ public final class TakeEvents {
     private final int maxEvents;
     private final long deadlineNanos;
     private final Map<QueueKey, AckAndTakeResult> ackResults = new HashMap<>();
+    private final CompletableFuture<Done> cancelled = new CompletableFuture<>();
     private ServedQueue queue;
 
     /**
@@ -145,18 +206,32 @@ public final class TakeEvents {
       this.deadlineNanos = System.nanoTime() + request.limits().maxWait().toNanos();
     }
 
+    TakeResult toResult() {
+      return new TakeResult(
+          ackResults, events, Optional.ofNullable(needsEvents() ? bucketError : error));
+    }
+
     /** Applies all acknowledgements and takes the events that are immediately available. */
     void acknowledgeAndTake() {
       boolean takes = maxEvents > 0 && !queue.queue().settings().paused();
       List<QueuePartition> ackPartitions =
           queue.partitions().stream().filter(partition -> !acksOf(partition).isEmpty()).toList();
+      boolean waitsLong = request.limits().maxWait().compareTo(MIN_WAIT_WITHOUT_SEARCH) >= 0;
+      WorkerPool idle =
+          takes && waitsLong && ackPartitions.stream().noneMatch(this::mayMakeJobsDue)
+              ? waitingWorkers.findIdle(queue).orElse(null)
+              : null;
       QueuePartition next =
-          takes && !ackPartitions.isEmpty()
+          takes && idle == null && !ackPartitions.isEmpty()
               ? rotation.select(queue, ackPartitions, maxEvents)
               : null;
       for (QueuePartition partition : ackPartitions) {
         if (error == null && (next == null || !next.key().equals(partition.key()))) {
-          unwrapOrSaveError(partition.ack(acksOf(partition)))
+          List<Ack> acks = acksOf(partition);
+          unwrapOrSaveError(
+                  idle != null && ackPartitions.size() == 1 && mayDeferAcks(partition)
+                      ? partition.ackDeferred(acks, idle::hasSpareWorkers)
+                      : partition.ack(acks))
               .ifPresent(result -> onAcknowledged(partition, result));
         }
       }
@@ -171,10 +246,28 @@ public final class TakeEvents {
       if (next != null && !takesWithAcks && needsEvents()) {
         takeInTurn(next, request.mode());
       }
-      // Otherwise, waiting begins with the same search.
-      if (takes && needsEvents() && (next == null || !request.limits().maxWait().isPositive())) {
-        takeFromAnyPartition();
+      if (takes && needsEvents() && idle == null && (next == null || !waitsLong)) {
+        takeFromAny(preferredPartitions(), request.mode());
       }
+    }
+
+    private boolean mayMakeJobsDue(QueuePartition partition) {
+      return partition.rules().ordered()
+          || queue.queue().settings().orderedByKey()
+          || acksOf(partition).stream().anyMatch(ack -> ack.type() != AckType.ACCEPT);
+    }
+
+    /**
+     * A local leader applies deferred acknowledgements before any take. A remote one does not know
+     * of them, so their leases must not be about to expire.
+     */
+    private boolean mayDeferAcks(QueuePartition partition) {
+      long latestNanos = System.nanoTime() + Accumulator.MAX_DEFERRAL.toNanos();
+      return !partition.group().hasRemoteLeader()
+          || acksOf(partition).stream()
+              .map(
+                  ack -> leaseMidpoints.getIfPresent(new LeaseKey(queue.queue().id(), ack.lease())))
+              .allMatch(midpoint -> midpoint != null && midpoint - latestNanos > 0);
     }
 
     private List<Ack> acksOf(QueuePartition partition) {
@@ -213,17 +306,19 @@ public final class TakeEvents {
       return Optional.empty();
     }
 
-    private void takeFromAnyPartition() {
-      int startIndex = ThreadLocalRandom.current().nextInt();
-      Reservation reservation =
-          waitQueues.reserve(preferredPartitions(), startIndex, maxEvents, true);
-      if (reservation != null) {
-        try {
-          takeFromPartition(reservation.partition(), List.of(), request.mode());
-        } finally {
-          waitQueues.release(reservation);
+    /** Takes from a random partition with due events, and returns whether there was one. */
+    private boolean takeFromAny(ServedQueue candidates, TakeMode mode) {
+      List<QueuePartition> partitions = candidates.partitions();
+      var dueEvents = candidates.batchedQuery(new QueueQuery.DueEvents(1));
+      long startIndex = ThreadLocalRandom.current().nextInt();
+      for (int i = 0; i < partitions.size() && !queue.queue().settings().paused(); i++) {
+        QueuePartition partition = partitions.get(Math.floorMod(startIndex + i, partitions.size()));
+        if (dueEvents.apply(partition).orElse(0L) > 0) {
+          takeFromPartition(partition, List.of(), mode);
+          return true;
         }
       }
+      return false;
     }
 
     private ServedQueue preferredPartitions() {
@@ -238,35 +333,52 @@ public final class TakeEvents {
 
     void awaitEvents() throws InterruptedException {
       boolean shouldWait = needsEvents() && request.limits().maxWait().isPositive();
-      CompletableFuture<Done> disconnected = new CompletableFuture<>();
       if (shouldWait) {
-        request.client().onDisconnect(() -> disconnected.complete(Done.DONE));
+        request.client().onDisconnect(() -> cancelled.complete(Done.DONE));
       } else if (needsEvents()
           && queue.queue().settings().isScanned()
           && queue.queue().webhook().isEmpty()) {
         ScannedQueues.awaitScan(queue);
       }
-      while (needsEvents() && !disconnected.isDone() && refreshQueue()) {
-        Reservation reservation =
-            shouldWait && bucketError == null
-                ? waitQueues.await(queue, maxEvents, deadlineNanos, disconnected)
-                : waitQueues.reserve(queue, 0, maxEvents, false);
-        if (reservation != null) {
-          try {
-            boolean hasLeased = takeFromPartition(reservation.partition(), List.of(), TakeMode.NEW);
-            waitQueues.onTake(reservation, hasLeased);
-          } finally {
-            waitQueues.release(reservation);
-          }
-        }
-        // A reservation yields no events if another worker took them first or the log has a gap. In
-        // that case, keep retrying for a short time past the deadline.
-        long graceNanos = reservation == null ? 0 : TimeUnit.SECONDS.toNanos(1);
-        if (System.nanoTime() - deadlineNanos >= graceNanos
-            || (reservation == null && bucketError != null)) {
+      while (needsEvents() && !cancelled.isDone() && refreshQueue()) {
+        boolean hasTaken =
+            bucketError == null && deadlineNanos - System.nanoTime() > 0
+                ? awaitTake()
+                : takeFromAny(queue, TakeMode.NEW);
+        // A take yields no events if another worker was first or the log has a gap. In that case,
+        // keep retrying for a short time past the deadline.
+        long graceNanos = hasTaken ? TimeUnit.SECONDS.toNanos(1) : 0;
+        if (System.nanoTime() - deadlineNanos >= graceNanos || (!hasTaken && bucketError != null)) {
           return;
         }
       }
+    }
+
+    /** Returns whether a leader has proposed this worker's take before the wait has ended. */
+    private boolean awaitTake() throws InterruptedException {
+      QueueRules rules = ServedQueue.rulesOf(queue.queue());
+      AckAndTake command = request.newTake(rules, minOffsetsToLease, TakeMode.NEW, List.of());
+      Optional<ProposedTake> proposed =
+          waitingWorkers.await(queue, command, deadlineNanos, cancelled);
+      proposed.ifPresent(take -> receive(command, take));
+      return proposed.isPresent();
+    }
+
+    void receive(AckAndTake command, ProposedTake proposed) {
+      QueuePartition partition =
+          queue.partitions().stream()
+              .filter(each -> each.key().equals(proposed.key()))
+              .findAny()
+              .orElseThrow();
+      if (partition.group().hasRemoteLeader()) {
+        leaseMidpoints.put(
+            new LeaseKey(queue.queue().id(), command.lease()),
+            System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(command.rules().leaseMs() / 2));
+      }
+      proposed
+          .result()
+          .or(() -> unwrapOrSaveError(partition.ackAndTake(command)))
+          .ifPresent(taken -> read(partition, command, taken, proposed.firstBatches()));
     }
 
     private boolean needsEvents() {
@@ -282,48 +394,40 @@ public final class TakeEvents {
       queue = current.orElse(queue);
       if (current.isEmpty()) {
         unwrapOrSaveError(Queues.notFound(queue.queue().name()));
-      } else if (!queue.isAnyPartitionReady()) {
+      } else if (!waitingWorkers.isServed(queue) && !queue.isAnyPartitionReady()) {
         unwrapOrSaveError(queue.awaitReady());
       }
       return error == null;
     }
 
-    /** Returns whether any offsets were leased, even if they had no events to deliver. */
-    private boolean takeFromPartition(QueuePartition partition, List<Ack> acks, TakeMode mode) {
-      ReadLimits limits =
-          request.isConcurrent() && partition.rules().ordered()
-              ? request.limits().withMaxEvents(1)
-              : request.limits();
-      AckAndTake command =
-          new AckAndTake(
-              partition.rules(),
-              request.lease(),
-              Math.max(limits.maxEvents(), minOffsetsToLease),
-              mode,
-              request.prefersUntried(),
-              acks,
-              ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE),
-              request.isLeaseTagged());
-      Optional<AckAndTakeResult> result = unwrapOrSaveError(partition.ackAndTake(command));
-      if (result.isPresent()) {
-        onAcknowledged(partition, result.get());
-        if (result.get().isSuspect() && !confirmIsolation(partition, command, result.get())) {
-          return false;
-        }
-        events =
-            unwrapOrSaveError(reader.readLeased(partition, command, result.get(), limits))
-                .orElse(events);
-        if (error != null
-            && error.code() == ErrorCode.BUCKET_UNAVAILABLE
-            && !partition.rules().ordered()) {
-          bucketError = error;
-          error = null;
-        }
-        if (events.isEmpty() && !result.get().delivered().isEmpty()) {
-          minOffsetsToLease = Math.min(2 * command.maxEvents(), Lease.MAX_EVENTS);
-        }
+    private void takeFromPartition(QueuePartition partition, List<Ack> acks, TakeMode mode) {
+      AckAndTake command = request.newTake(partition.rules(), minOffsetsToLease, mode, acks);
+      unwrapOrSaveError(partition.ackAndTake(command))
+          .ifPresent(taken -> read(partition, command, taken, Optional.empty()));
+    }
+
+    private void read(
+        QueuePartition partition,
+        AckAndTake command,
+        AckAndTakeResult taken,
+        Optional<PartitionRead> firstBatches) {
+      onAcknowledged(partition, taken);
+      if (taken.isSuspect() && !confirmIsolation(partition, command, taken)) {
+        return;
       }
-      return result.isPresent() && !result.get().delivered().isEmpty();
+      ReadLimits limits = request.limitsUnder(partition.rules());
+      events =
+          unwrapOrSaveError(reader.readLeased(partition, command, taken, firstBatches, limits))
+              .orElse(events);
+      if (error != null
+          && error.code() == ErrorCode.BUCKET_UNAVAILABLE
+          && !partition.rules().ordered()) {
+        bucketError = error;
+        error = null;
+      }
+      if (events.isEmpty() && !taken.delivered().isEmpty()) {
+        minOffsetsToLease = Math.min(2 * command.maxEvents(), Lease.MAX_EVENTS);
+      }
     }
 
     /** Returns whether a take may deliver its suspect, and otherwise withdraws it. */

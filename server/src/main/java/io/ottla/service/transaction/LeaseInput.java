@@ -86,11 +86,7 @@ record LeaseInput(QueuePartition partition, ByteBuffer ackEntry, String fingerpr
     var ackPart =
         new TransactionPart(
             owner, coordinator.group().number(), TransactionPart.ANY_GROUP_COUNT, ackEntry);
-    ServiceResult<CoordinatorOutcome> result =
-        TransactionInput.submit(
-            coordinator,
-            transaction.merge(new CommitTransaction(Optional.empty(), List.of(ackPart))));
-    partition.wakeWorkers();
-    return result;
+    return TransactionInput.submit(
+        coordinator, transaction.merge(new CommitTransaction(Optional.empty(), List.of(ackPart))));
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.service.webhook;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.append.TakeSource.Take;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.partition.PartitionId;
@@ -14,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,13 +67,30 @@ final class ClusterSenders implements QueueSignals.Listener {
 
   @Override
   public void onAppend(PartitionId partition) {
-    if (!unscannedByTopic.isEmpty()) {
-      cluster
-          .view()
-          .topic(partition.topicId())
-          .map(topic -> unscannedByTopic.get(topic.name()))
-          .ifPresent(senders -> senders.forEach(WebhookSender::wake));
-    }
+    unscannedOf(partition.topicId()).forEach(WebhookSender::wake);
+  }
+
+  private Set<WebhookSender> unscannedOf(UUID topicId) {
+    return unscannedByTopic.isEmpty()
+        ? Set.of()
+        : cluster
+            .view()
+            .topic(topicId)
+            .map(topic -> unscannedByTopic.get(topic.name()))
+            .orElse(Set.of());
+  }
+
+  private List<Take> claim(QueueKey key, long jobs, int maxTakes) {
+    var partition = new PartitionId(key.topicId(), key.partition());
+    Stream<WebhookSender> senders =
+        key.sourceId() == 0
+            ? unscannedOf(key.topicId()).stream()
+            : Stream.ofNullable(bySource.get(key.sourceId()));
+    // The limit comes first, because this delays the proposal even if the senders are busy.
+    return senders
+        .limit(maxTakes)
+        .flatMap(sender -> sender.claim(partition, jobs).stream())
+        .toList();
   }
 
   @Override
@@ -114,6 +133,9 @@ final class ClusterSenders implements QueueSignals.Listener {
       }
     }
     lastView = view;
+    for (DataGroup group : cluster.dataGroups()) {
+      group.dispatcher().setWebhooks(byId.isEmpty() ? null : this::claim);
+    }
 
     // A split changes the identity, and with it the groups to which partitions belong.
     List<?> leaders =

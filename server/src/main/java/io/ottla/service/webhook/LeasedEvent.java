@@ -42,14 +42,19 @@ record LeasedEvent(
     var _ = partition.ack(List.of(ack));
   }
 
-  /** Acknowledges the event and logs the attempt, in one journal entry. Blocks. */
-  void acknowledge(AckType type, Exchange exchange) {
+  /**
+   * Acknowledges the event and logs the attempt, in one journal entry. Blocks.
+   *
+   * @param mayDefer whether to wait briefly for a proposal to share
+   */
+  void acknowledge(AckType type, Exchange exchange, boolean mayDefer) {
     long delayMs = type == AckType.RELEASE ? Ack.BACK_OFF : 0;
     var ack =
         new Ack(type, range.lease(), offset, offset + 1, delayMs, exchange.attempt().detail());
     AttemptLogs.append(
         partition,
         AttemptLogs.entryOf(exchange, offset, range.deliveries(), checksum, eventId),
-        List.of(ack));
+        List.of(ack),
+        mayDefer);
   }
 }

@@ -47,6 +47,13 @@ final class RequestPool {
       acquired.add(permits.acquire());
       waitingWebhooks.decrementAndGet();
     }
+    acquired.addAll(acquireSpare(wanted - acquired.size()));
+    return acquired;
+  }
+
+  /** Returns up to this many permits that no other webhook needs. Does not block. */
+  Deque<Permit> acquireSpare(int wanted) {
+    Deque<Permit> acquired = new ArrayDeque<>();
     if (bodyMemory.shareOf(Claimant.current()).hasHalfOfLimitFree()) {
       while (acquired.size() < wanted) {
         Optional<Permit> spare = permits.tryAcquireSpare();

@@ -3,6 +3,8 @@ package io.ottla.service.webhook;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.append.TakeSource.Take;
+import io.ottla.cluster.dispatch.ProposedTake;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.FairPermits.Permit;
 import io.ottla.platform.memory.MemoryReservation;
@@ -16,8 +18,12 @@ import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.service.webhook.WebhookClient.Exchange;
+import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.metadata.Webhook;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueState;
@@ -32,6 +38,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +47,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delivers one webhook's events from the partitions whose leader is on this node. It runs only when
- * it is woken or an event becomes due. Thread-safe; all mutable fields are guarded by {@code this}.
+ * it is woken or an event becomes due. While it has no backlog, it gets a new event by a hand-off.
+ * Thread-safe; all mutable fields are guarded by {@code this}.
  */
 final class WebhookSender {
   private static final Logger LOG = LoggerFactory.getLogger(WebhookSender.class);
@@ -75,8 +83,23 @@ final class WebhookSender {
   private @Nullable QueueKey lastPartition;
   private String url;
   private long takeCount;
-  private boolean isTaking;
+  private Phase phase = Phase.CHECKING;
   private boolean isSlow;
+
+  /** Ensures that the task and a hand-off never take events at the same time. */
+  private enum Phase {
+    /** Events may be due, and only the task may take them. */
+    CHECKING,
+    /** The task has found no due event, so a hand-off may start. */
+    CAUGHT_UP,
+    /** A take is in progress. The task runs again after it. */
+    TAKING
+  }
+
+  /** Submits a take or receives its result. May block. */
+  private interface TakeCall {
+    Optional<TakeResult> run() throws InterruptedException;
+  }
 
   /**
    * A running request.
@@ -108,13 +131,15 @@ final class WebhookSender {
   }
 
   /** Makes the sender check for due events. Does not block. */
-  void wake() {
-    task.wake();
+  synchronized void wake() {
+    if (phase != Phase.TAKING) {
+      task.wake();
+    }
   }
 
   /** Returns whether the sender has no thread, timer or request. */
   synchronized boolean isIdle() {
-    return inFlight.isEmpty() && task.isIdle();
+    return inFlight.isEmpty() && phase != Phase.TAKING && task.isIdle();
   }
 
   /** Starts requests for a batch of events, and returns the milliseconds until the next run. */
@@ -125,6 +150,9 @@ final class WebhookSender {
     }
     long untilDueMs =
         queue.partitions().stream().mapToLong(this::untilDueMs).min().orElse(OnDemandTask.IDLE);
+    if (!tryEnter(untilDueMs > 0 ? Phase.CAUGHT_UP : Phase.CHECKING)) {
+      return OnDemandTask.IDLE;
+    }
     if (untilDueMs > 0) {
       forgetFailuresOfLostPartition(queue);
       return untilDueMs;
@@ -136,20 +164,71 @@ final class WebhookSender {
     if (waitMs > 0) {
       return waitMs;
     }
-    int freeSlots = inFlightBytes() < MAX_IN_FLIGHT_BYTES ? freeSlots() : 0;
-    if (freeSlots == 0) {
+    int maxEvents = maxEvents(queue);
+    if (maxEvents == 0) {
       return OnDemandTask.IDLE; // The end of a request wakes the sender.
     }
-    int maxEvents = queue.queue().settings().orderedByPartition() ? 1 : freeSlots;
     return Permissions.backgroundClaimant(queue.queue().owner()).call(() -> send(maxEvents));
+  }
+
+  private int maxEvents(ServedQueue queue) {
+    int freeSlots = inFlightBytes() < MAX_IN_FLIGHT_BYTES ? freeSlots() : 0;
+    return queue.queue().settings().orderedByPartition() ? Math.min(1, freeSlots) : freeSlots;
+  }
+
+  /**
+   * Returns a take for the events that the next proposal adds to a partition, if their requests can
+   * start at once. Does not block.
+   */
+  synchronized Optional<Take> claim(PartitionId partitionId, long eventCount) {
+    boolean isReady =
+        phase == Phase.CAUGHT_UP
+            && hasAdoptedThrottle.get()
+            && !breaker().isOpen()
+            && breaker.waitMs() <= 0
+            && webhooks.isActive(this);
+    ServedQueue queue =
+        isReady
+            ? definition()
+                .flatMap(found -> ServedQueue.ofPartition(cluster, found, partitionId))
+                .orElse(null)
+            : null;
+    if (queue == null || queue.queue().settings().paused()) {
+      return Optional.empty();
+    }
+    int maxEvents = (int) Math.min(eventCount, maxEvents(queue));
+    return Permissions.backgroundClaimant(queue.queue().owner())
+        .call(() -> handOff(queue, maxEvents));
+  }
+
+  private Optional<Take> handOff(ServedQueue queue, int maxEvents) {
+    Deque<Permit> permits = pool().acquireSpare(maxEvents);
+    if (permits.isEmpty()) {
+      return Optional.empty();
+    }
+    setPhase(Phase.TAKING);
+    var memory = new MemoryReservation(pool().bodyMemory());
+    TakeRequest request = nextTake(permits.size(), memory);
+    QueuePartition partition = queue.partitions().getFirst();
+    AckAndTake command = request.newTake(partition.rules());
+    Claimant claimant = Claimant.current();
+    Consumer<CommandResult> onResult =
+        result -> {
+          ProposedTake proposed = ProposedTake.of(partition.key(), result);
+          TakeCall call =
+              () -> Optional.of(webhooks.takeEvents.receive(queue, request, command, proposed));
+          Thread.startVirtualThread(() -> claimant.run(() -> startRequests(call, permits, memory)));
+        };
+    return Optional.of(new Take(partition.key(), command, onResult));
+  }
+
+  private Optional<Queue> definition() {
+    return cluster.view().queue(name).filter(queue -> queue.id().equals(id));
   }
 
   /** Returns the partitions that no other node leads, or empty if the webhook was deleted. */
   private Optional<ServedQueue> localQueue() {
-    return cluster
-        .view()
-        .queue(name)
-        .filter(queue -> queue.id().equals(id))
+    return definition()
         .map(queue -> webhooks.queues.authorizedView(cluster, queue))
         .map(queue -> queue.filtered(partition -> !partition.group().hasRemoteLeader()));
   }
@@ -179,42 +258,56 @@ final class WebhookSender {
   private long send(int maxEvents) {
     RequestPool pool = pool();
     Deque<Permit> permits = pool.acquire(maxEvents, hasRunningRequests());
+    if (permits.isEmpty()) {
+      return OnDemandTask.RETRY_MS;
+    }
     var memory = new MemoryReservation(pool.bodyMemory());
+    setPhase(Phase.TAKING);
+    TakeCall call =
+        () -> {
+          // The webhook may have changed during the wait for capacity.
+          ServedQueue queue = localQueue().orElse(null);
+          return queue == null || !webhooks.isActive(this)
+              ? Optional.empty()
+              : Optional.of(webhooks.takeEvents.take(queue, nextTake(permits.size(), memory)));
+        };
+    if (!startRequests(call, permits, memory)) {
+      backOff();
+    }
+    return 0;
+  }
+
+  /**
+   * Starts a request for each event of a take, and ends the phase {@code TAKING}. Closes the
+   * permits and the memory. Returns false if the take has failed.
+   */
+  private boolean startRequests(TakeCall call, Deque<Permit> permits, MemoryReservation memory) {
     List<CompletableFuture<?>> requests = new ArrayList<>();
-    boolean hasFailed = false;
-    setTaking(true);
     try {
-      // The webhook may have changed during the wait for capacity.
-      ServedQueue queue = localQueue().orElse(null);
-      if (queue != null && !permits.isEmpty() && webhooks.isActive(this)) {
-        TakeResult result = webhooks.takeEvents.take(queue, nextTake(permits.size(), memory));
-        hasFailed = result.error().isPresent();
-        for (QueueEvent event : result.events()) {
-          LeasedEvent leased = LeasedEvent.of(event);
-          Optional<WebhookMessage> message = WebhookMessage.of(event);
-          if (message.isEmpty()) {
-            leased.reject("the headers exceed " + RequestHeaders.MAX_EVENT_CHARS + " characters");
-            continue;
-          }
-          admit(leased, message.get())
-              .ifPresentOrElse(
-                  delivery -> requests.add(deliverAsync(delivery, permits.pop())),
-                  leased::returnToQueue);
+      Optional<TakeResult> result = call.run();
+      for (QueueEvent event : result.map(TakeResult::events).orElse(List.of())) {
+        LeasedEvent leased = LeasedEvent.of(event);
+        Optional<WebhookMessage> message = WebhookMessage.of(event);
+        if (message.isEmpty()) {
+          leased.reject("the headers exceed " + RequestHeaders.MAX_EVENT_CHARS + " characters");
+          continue;
         }
+        admit(leased, message.get())
+            .ifPresentOrElse(
+                delivery -> requests.add(deliverAsync(delivery, permits.pop())),
+                leased::returnToQueue);
       }
+      return result.flatMap(TakeResult::error).isEmpty();
     } catch (InterruptedException e) {
-      return OnDemandTask.IDLE; // The server is shutting down.
+      return false; // The server is shutting down.
     } finally {
-      setTaking(false);
       permits.forEach(Permit::close);
       var _ =
           CompletableFuture.allOf(requests.toArray(CompletableFuture<?>[]::new))
               .whenComplete((_, _) -> memory.close());
+      setPhase(Phase.CHECKING);
+      wake();
     }
-    if (hasFailed) {
-      backOff();
-    }
-    return requests.isEmpty() && !hasFailed ? OnDemandTask.RETRY_MS : 0;
   }
 
   /** Waits without reacting to wakeups, because a take that returns its events causes one. */
@@ -230,8 +323,16 @@ final class WebhookSender {
     return isSlow ? webhooks.slowPool : webhooks.responsivePool;
   }
 
-  private synchronized void setTaking(boolean value) {
-    isTaking = value;
+  /** Returns false if a hand-off is in progress. */
+  private synchronized boolean tryEnter(Phase next) {
+    if (phase != Phase.TAKING) {
+      phase = next;
+    }
+    return phase == next;
+  }
+
+  private synchronized void setPhase(Phase next) {
+    phase = next;
     notifyAll();
   }
 
@@ -312,7 +413,22 @@ final class WebhookSender {
           case GONE -> !isCurrent(delivery.breaker()) || pause(attempt);
         };
     AckType onFailure = isReturned ? AckType.RETURN : AckType.RELEASE;
-    event.acknowledge(outcome == DeliveryOutcome.ACCEPTED ? AckType.ACCEPT : onFailure, exchange);
+    boolean isAccepted = outcome == DeliveryOutcome.ACCEPTED;
+    event.acknowledge(
+        isAccepted ? AckType.ACCEPT : onFailure,
+        exchange,
+        isAccepted && mayDeferAcceptance(event.partition().queue()));
+  }
+
+  /**
+   * A deferred acceptance keeps its request slot and permit, so nothing must be waiting for them.
+   */
+  private synchronized boolean mayDeferAcceptance(Queue queue) {
+    return phase == Phase.CAUGHT_UP
+        && queue.settings().order() == QueueOrder.NONE
+        && inFlight.size() <= MAX_IN_FLIGHT_REQUESTS / 2
+        && inFlightBytes() <= MAX_IN_FLIGHT_BYTES / 2
+        && pool().waitingWebhooks() == 0;
   }
 
   /** Returns whether no node has reached the endpoint for {@link #PAUSE_AFTER_DOWNTIME}. */
@@ -404,7 +520,8 @@ final class WebhookSender {
    * @param deadlineNanos on the {@link System#nanoTime} scale
    */
   synchronized List<LeasedEvent> awaitResponses(long deadlineNanos) throws InterruptedException {
-    while ((isTaking || !inFlight.isEmpty()) && deadlineNanos - System.nanoTime() > 0) {
+    while ((phase == Phase.TAKING || !inFlight.isEmpty())
+        && deadlineNanos - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
     }
     return inFlight.stream().map(Delivery::event).toList();

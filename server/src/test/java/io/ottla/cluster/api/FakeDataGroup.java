@@ -1,5 +1,6 @@
 package io.ottla.cluster.api;
 
+import io.ottla.cluster.dispatch.JobDispatcher;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -12,6 +13,11 @@ import java.util.function.IntPredicate;
 
 /** A base for {@link DataGroup} test doubles, with single-node defaults. */
 public interface FakeDataGroup extends DataGroup {
+  @Override
+  default JobDispatcher dispatcher() {
+    throw new UnsupportedOperationException("this data group has no queues");
+  }
+
   @Override
   default Optional<Leadership> leader() {
     return replication().leadership();

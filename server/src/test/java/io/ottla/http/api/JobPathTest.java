@@ -136,7 +136,7 @@ class JobPathTest {
   }
 
   @Test
-  void idleWorkersThatLoseJobsToTheLeadersNodeGetTheJobsThatItLeaves() throws Exception {
+  void idleWorkersOfTheLeadersNodeAndOfAnotherBothGetJobs() throws Exception {
     createQueue(1, 1);
     int leaderNode = queueOn(1).partitions().getFirst().group().leaderNode().orElseThrow();
     var local = new Worker(leaderNode);

@@ -1,14 +1,10 @@
 package io.ottla.service.queue;
 
-import static io.ottla.cluster.runtime.Interceptors.intercept;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.api.PartitionWaiters;
-import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.MemoryPool;
@@ -38,11 +34,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -171,40 +164,6 @@ class TakeEventsTest {
       assertThat(events).extracting(QueueEvent::offset).containsExactly(0L);
       assertThat(otherClient.reservedBytes()).as("evicted while the take waited").isZero();
       assertThat(memory.reservedBytes()).isLessThan(10_000);
-    }
-  }
-
-  @Test
-  @Tag("soak")
-  void waitingWorkerDoesNotPollAnIdleCluster(@TempDir Path dataDir) throws Exception {
-    var idle = new IdleTracker(Duration.ZERO);
-    var waiters = new PartitionWaiters();
-    var queries = new AtomicInteger();
-    try (var deployment = TestDeployment.open(dataDir);
-        var services = TestServices.start(deployment.deployment())) {
-      deployment.createCluster("c1", 1);
-      deployment.createTopic("t", 1);
-      ServedQueue created = createQueue(services, false);
-      ServingCluster cluster =
-          intercept(
-              ServingCluster.class,
-              created.cluster(),
-              (method, result) -> {
-                queries.addAndGet(method.equals("dataGroup") ? 1 : 0);
-                return switch (method) {
-                  case "stateTracker" -> idle;
-                  case "waiters" -> waiters;
-                  default -> result;
-                };
-              });
-      ServedQueue queue = ServedQueue.of(cluster, created.queue(), _ -> true);
-      long deadlineNanos = System.nanoTime() + Duration.ofSeconds(7).toNanos();
-
-      assertThat(new WorkerWaitQueues().await(queue, 1, deadlineNanos, new CompletableFuture<>()))
-          .isNull();
-
-      // One query for the next due time, and one for due events.
-      assertThat(queries).hasValue(2);
     }
   }
 

@@ -50,6 +50,13 @@ public final class RecentBatches {
           .executor(Runnable::run)
           .build();
 
+  /** Reads batches that are not cached, as {@link PartitionReader#read} does. */
+  @FunctionalInterface
+  public interface Source {
+    PartitionRead read(PartitionId id, long offset, int maxBytes, ReadTarget target)
+        throws IOException;
+  }
+
   /** A restored or recovered cluster has the same partitions, but other events at some offsets. */
   private record CacheKey(UUID historyId, PartitionId partition) {}
 
@@ -73,7 +80,7 @@ public final class RecentBatches {
    * @throws IOException if the read fails or the replica does not have the offset yet
    */
   public @Nullable DecodedBatch batchAt(
-      PartitionReader reader,
+      Source source,
       UUID historyId,
       PartitionId id,
       long offset,
@@ -91,15 +98,14 @@ public final class RecentBatches {
       }
     }
     return DecompressionBusyException.retry(
-            () -> Optional.ofNullable(readAndCache(reader, key, offset, isScattered, target)))
+            () -> Optional.ofNullable(readAndCache(source, key, offset, isScattered, target)))
         .orElse(null);
   }
 
   private @Nullable DecodedBatch readAndCache(
-      PartitionReader reader, CacheKey key, long offset, boolean isScattered, ReadTarget target)
+      Source source, CacheKey key, long offset, boolean isScattered, ReadTarget target)
       throws IOException {
-    PartitionId id = key.partition();
-    PartitionRead result = reader.read(id.topicId(), id.partition(), offset, READ_BYTES, target);
+    PartitionRead result = source.read(key.partition(), offset, READ_BYTES, target);
     if (result instanceof PartitionRead.OutOfRange range
         && offset < range.offsets().logStartOffset()) {
       return null;

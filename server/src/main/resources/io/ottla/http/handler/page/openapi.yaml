@@ -7734,6 +7734,11 @@ components:
         id:
           description: 'A request id, unique across workers. A take that acknowledges nothing needs one to be retried safely.'
           type: string
+        first_attempt:
+          description: |
+            Whether this `id` has not been sent before, so that the server need not search for the events of a lost response. A retry must
+            omit it; otherwise those events are redelivered only when their lease expires. Default: `false`.
+          type: boolean
         accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
         release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
         postpone: {description: 'Leases of events to redeliver after `delay_ms`, or at once, without using an attempt', $ref: '#/components/schemas/Leases'}
@@ -7767,6 +7772,11 @@ components:
           minimum: 0
           maximum: 2592000000
         reason: {description: The failure reason to show in `recent_failures` and with dead letters, type: string, maxLength: 200}
+        end_polls:
+          description: |
+            The `worker` whose waiting takes return now, so that it can stop without discarding a response. This affects only the takes
+            of the same owner that the receiving node is serving, so repeat it until all have returned.
+          type: string
 
     AckResponse:
       type: object

@@ -177,7 +177,7 @@ class BatchReaderTest {
           if (isQueue) {
             var _ =
                 recentBatches.batchAt(
-                    reader(), ID, new PartitionId(ID, i), offset, false, ReadTarget.HEAP);
+                    source(), ID, new PartitionId(ID, i), offset, false, ReadTarget.HEAP);
           } else {
             var collector = new RecordCollector(new LaggingSchemas(), limits);
             var _ = batchReader.read(reader(), ID, ID, i, offset, collector);
@@ -201,7 +201,7 @@ class BatchReaderTest {
       long offset = offsets.size();
       DecodedBatch batch =
           recentBatches.batchAt(
-              reader(), ID, new PartitionId(ID, 0), offset, false, ReadTarget.HEAP);
+              source(), ID, new PartitionId(ID, 0), offset, false, ReadTarget.HEAP);
       assertThat(batch.records().get(batch.indexOf(offset)).offset()).isEqualTo(offset);
       offsets.addAll(offsetsOf(read(offset, new ReadLimits(7_001, 16 << 20, Duration.ZERO))));
     }
@@ -221,10 +221,10 @@ class BatchReaderTest {
     assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
     assertThatThrownBy(() -> read(1, limits)).isInstanceOf(CorruptBatchException.class);
     assertThat(offsetsOf(read(2, limits))).containsExactly(2L);
-    assertThat(recentBatches.batchAt(reader(), ID, partition, 0, false, ReadTarget.HEAP).records())
+    assertThat(recentBatches.batchAt(source(), ID, partition, 0, false, ReadTarget.HEAP).records())
         .hasSize(1);
     assertThatThrownBy(
-            () -> recentBatches.batchAt(reader(), ID, partition, 1, false, ReadTarget.HEAP))
+            () -> recentBatches.batchAt(source(), ID, partition, 1, false, ReadTarget.HEAP))
         .isInstanceOf(CorruptBatchException.class);
   }
 
@@ -243,6 +243,11 @@ class BatchReaderTest {
   }
 
   /** Returns a reader of a compacted partition, whose batches bypass the tail cache. */
+  private RecentBatches.Source source() {
+    return (id, offset, maxBytes, target) ->
+        reader().read(id.topicId(), id.partition(), offset, maxBytes, target);
+  }
+
   private PartitionReader reader() {
     var offsets = new LogOffsets(0, endOffset, endOffset);
     return (PartitionReader)
