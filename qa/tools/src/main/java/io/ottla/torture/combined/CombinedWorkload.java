@@ -29,6 +29,7 @@ final class CombinedWorkload implements AutoCloseable {
   private static final String WEBHOOK_ID_PREFIX = "msg_";
   private static final int SEGMENT_BYTES = 16_384;
   private static final int WORKERS_PER_QUEUE = 3;
+  private static final int WORKERS_OF_QUIET_QUEUE = 24;
   private static final int HTTP_CLIENTS_PER_KIND = 2;
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
@@ -131,7 +132,8 @@ final class CombinedWorkload implements AutoCloseable {
           .put("retry_backoff_max_ms", 100);
     }
     deployment.create("/queue", settings);
-    for (int i = 0; i < WORKERS_PER_QUEUE; i++) {
+    int workers = queue == Subscriber.QUIET_QUEUE ? WORKERS_OF_QUIET_QUEUE : WORKERS_PER_QUEUE;
+    for (int i = 0; i < workers; i++) {
       startClient(
           queue.id() + "-" + i, context -> new QueueWorker(context, queue), () -> isRunning);
     }

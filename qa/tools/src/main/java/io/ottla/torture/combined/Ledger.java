@@ -217,7 +217,7 @@ final class Ledger {
         case UNORDERED_QUEUE -> coverage.add(Feature.UNORDERED_RETRIES_EXHAUSTED);
         case ORDERED_QUEUE -> coverage.add(Feature.ORDERED_RETRIES_EXHAUSTED);
         case HEALTHY_WEBHOOK -> coverage.add(Feature.WEBHOOK_RETRIES_EXHAUSTED);
-        case KEYED_QUEUE, DEAD_WEBHOOK, HTTP_GROUP, KAFKA_GROUP -> {}
+        case KEYED_QUEUE, QUIET_QUEUE, DEAD_WEBHOOK, HTTP_GROUP, KAFKA_GROUP -> {}
       }
     }
   }

@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -27,6 +28,9 @@ final class QueueWorker implements Client {
   private final Subscriber queue;
   private final String path;
 
+  /** The jobs to accept with the next take, by lease. */
+  private final Map<String, Observation> finished = new LinkedHashMap<>();
+
   QueueWorker(ClientContext context, Subscriber queue) {
     this.context = context;
     this.queue = queue;
@@ -36,9 +40,7 @@ final class QueueWorker implements Client {
   @Override
   public void step() throws IOException, InterruptedException {
     long tick = context.ledger.tick();
-    ObjectNode take =
-        Api.object().put("id", context.newName()).put("max_events", 10).put("wait_ms", 2000);
-    JsonNode response = context.http.post(path + "/take", take).expect(200);
+    JsonNode response = take();
     List<Observation> batch = Observation.allOf(response);
     context.ledger.recordDelivery(queue, batch, tick, System.currentTimeMillis());
     if (batch.isEmpty()) {
@@ -60,7 +62,9 @@ final class QueueWorker implements Client {
         goodJobs.put(lease, batch.get(i));
       }
     }
-    if (!goodJobs.isEmpty()) {
+    if (queue == Subscriber.QUIET_QUEUE) {
+      finished.putAll(goodJobs);
+    } else if (!goodJobs.isEmpty()) {
       accept(goodJobs);
       if (context.chance(10)) {
         accept(goodJobs);
@@ -69,6 +73,26 @@ final class QueueWorker implements Client {
     if (!poisonLeases.isEmpty()) {
       context.http.post(path + "/ack", acknowledgement("release", poisonLeases)).expect(200);
     }
+  }
+
+  private JsonNode take() throws IOException, InterruptedException {
+    Map<String, Observation> accepted = Map.copyOf(finished);
+    finished.clear();
+    ObjectNode take =
+        accepted.isEmpty() ? Api.object() : acknowledgement("accept", accepted.keySet());
+    take.put("id", context.newName()).put("max_events", 10).put("wait_ms", 2000);
+    var isFirst = new AtomicBoolean(true);
+    JsonNode response =
+        context
+            .http
+            .send(
+                node ->
+                    node.post(path + "/take", take.put("first_attempt", isFirst.getAndSet(false))))
+            .expect(200);
+    if (response.required("lost").isEmpty()) {
+      accepted.values().forEach(job -> context.ledger.recordAccepted(queue, job.name()));
+    }
+    return response;
   }
 
   private void accept(Map<String, Observation> jobsByLease)

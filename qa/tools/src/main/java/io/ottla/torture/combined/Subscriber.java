@@ -9,6 +9,10 @@ enum Subscriber {
   ORDERED_QUEUE,
   /** Has a filter and is ordered by key. */
   KEYED_QUEUE,
+  /**
+   * Has many more workers than jobs. They accept a job with their next take, as the libraries do.
+   */
+  QUIET_QUEUE,
   /** Its endpoint rejects poison events and accepts all others. */
   HEALTHY_WEBHOOK,
   /** Its endpoint never responds, so it is not expected to make progress. */

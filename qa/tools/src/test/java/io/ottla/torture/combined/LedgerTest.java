@@ -146,7 +146,12 @@ class LedgerTest {
     assertThat(ledger.undelivered(ledger.committedJobs()))
         .map(line -> line.substring(0, line.indexOf(' ')))
         .containsExactly(
-            "unordered-queue", "keyed-queue", "healthy-webhook", "http-group", "kafka-group");
+            "unordered-queue",
+            "keyed-queue",
+            "quiet-queue",
+            "healthy-webhook",
+            "http-group",
+            "kafka-group");
   }
 
   @Test
