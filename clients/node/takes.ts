@@ -1,5 +1,6 @@
 import type { StoredEvent } from './events.js';
 import type { AckResponse, Lease, QueueClient } from './lease.js';
+import { type Send, sleep } from './transport.js';
 
 export type LeasedEvent<T> = StoredEvent<T> & { delivery: number; lease: string };
 export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[] };
@@ -7,8 +8,14 @@ export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[] };
 /** The loops that share a request. The nth gets its nth event. */
 type Batch<T> = { finished: Lease[]; response: Promise<TakeResponse<T> | undefined>; endLinger(): void };
 
-/** Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt. */
-const POLL_WAIT_MS = 2000;
+/** Short, because the response reports lost leases, and other loops may be waiting for it. */
+const ACCEPTING_POLL_MS = 2000;
+
+/** Below the usual timeouts of gateways. */
+const IDLE_POLL_MS = 10_000;
+
+/** The request that ends the polls is repeated, because it may overtake one, or reach another node. */
+const END_POLLS_INTERVAL_MS = 250;
 
 /** How long a finished event waits for the partition's other running handlers. */
 const LINGER_MS = 2;
@@ -25,6 +32,7 @@ export class TakeCombiner<T> {
   /** The number of loops that have an event of a partition, and have not yet asked for the next. */
   readonly #runningCounts = new Map<string, number>();
   readonly #openBatches = new Map<string, Batch<T>>();
+  #runningPolls = 0;
 
   constructor(queue: QueueClient, raw?: boolean) {
     this.#queue = queue;
@@ -46,6 +54,21 @@ export class TakeCombiner<T> {
     const index = batch.finished.push(finished) - 1;
     const response = await batch.response;
     return response && { ...response, events: response.events.slice(index, index + 1) };
+  }
+
+  /**
+   * Asks the server to answer the running polls of a stopped worker. Aborting them could discard a response with a lease, which would cost
+   * the event an attempt. Never rejects.
+   *
+   * @param signal aborts once all loops have ended
+   */
+  async endPolls(signal: AbortSignal): Promise<void> {
+    const call = { deadline: this.#queue.shutdown.deadline, signal };
+    while (this.#runningPolls > 0 && call.deadline.remainingMs > 0) {
+      // After a failure, the polls end by themselves, or at the deadline.
+      await this.#queue.transport.sendOnce(this.#queue.request('ack', { end_polls: this.#worker }), call).catch(() => {});
+      await sleep(END_POLLS_INTERVAL_MS, call);
+    }
   }
 
   #openBatch(partition: string): Batch<T> {
@@ -72,17 +95,23 @@ export class TakeCombiner<T> {
 
   /** Retries have the same id, so they get the events of a lost response. */
   async #poll(finished: Lease[]): Promise<TakeResponse<T> | undefined> {
+    const waitMs = finished.length > 0 ? ACCEPTING_POLL_MS : IDLE_POLL_MS;
     const fields = {
       id: crypto.randomUUID(),
       worker: this.#worker,
-      wait_ms: POLL_WAIT_MS,
+      wait_ms: waitMs,
       raw: this.#raw,
       ...(finished.length > 0 && { accept: finished.map((lease) => lease.token) }),
       ...(finished.length > 1 && { max_events: finished.length, concurrent: true }),
     };
     const { transport, shutdown } = this.#queue;
-    const request = { ...this.#queue.request('take', fields), waitMs: POLL_WAIT_MS, outlivesSignal: true };
-    const response = await shutdown.unlessStopped(transport.send<TakeResponse<T>>(request, shutdown));
+    let attempts = 0;
+    const attempt = (send: Send) => {
+      const body = attempts++ === 0 ? { ...fields, first_attempt: true } : fields;
+      return send<TakeResponse<T>>({ ...this.#queue.request('take', body), waitMs, outlivesSignal: true });
+    };
+    this.#runningPolls++;
+    const response = await shutdown.unlessStopped(transport.retry(attempt, shutdown)).finally(() => this.#runningPolls--);
     if (!response) return undefined;
     for (const lease of finished) if (response.lost.includes(lease.token)) lease.markLost();
     for (const event of response.events) this.#addRunning(partitionOf(event), 1);

@@ -33,7 +33,10 @@ export async function work<T>(transport: Transport, queue: string, handle: Handl
   const client = new QueueClient(transport, queue, new Shutdown(signalOf(options)));
   const takes = new TakeCombiner<T>(client, raw);
   const loops = Array.from({ length: concurrency }, () => new WorkerLoop(client, takes, handle));
+  const ended = new AbortController();
+  client.shutdown.signal.addEventListener('abort', () => void takes.endPolls(ended.signal));
   await Promise.all(loops.map((loop) => loop.run().catch((error) => errors.push(error))));
+  ended.abort();
   if (errors.length > 0) throw errors[0];
 }
 

@@ -497,6 +497,30 @@ const cases = {
     await fixture.assertUntried(0);
   },
 
+  async 'stop-ends-polls'(fixture) {
+    const isTake = (request) => request.includes('"wait_ms"');
+    // The poll would outlast the stop's deadline, and get the event.
+    fixture.intercept = (body) => (isTake(body) ? JSON.stringify({ ...JSON.parse(body), wait_ms: 60_000 }) : undefined);
+    const worker = await fixture.startWorker([]);
+    await until(() => fixture.proxy.requests.some(isTake));
+    await worker.stop();
+
+    assert.equal(await worker.exitCode, 0);
+    assert.ok(fixture.proxy.requests.some((request) => request.includes('"end_polls"')));
+    await fixture.publish(['ok']);
+    await fixture.assertUntried(0);
+  },
+
+  async 'lost-poll'(fixture) {
+    const dropped = fixture.proxy.dropResponse(/"first_attempt": ?true/);
+    const worker = await fixture.startWorker(['ok'], { lease_ms: 600_000 });
+    await dropped;
+
+    await fixture.awaitCounts({ accepted: 1 });
+    await worker.awaitCalls(1);
+    assert.deepEqual(worker.calls, ['0 1']);
+  },
+
   async 'stop-while-running'(fixture) {
     const worker = await fixture.startWorker(['wait', 'ok']);
     await worker.awaitCalls(1);

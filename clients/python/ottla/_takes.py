@@ -11,8 +11,14 @@ from ._errors import OttlaError
 from ._lease import Lease, QueueClient
 from ._transport import Call
 
-# Short, because a stop waits for the poll. Aborting it could discard a response with a lease, which would cost the event an attempt.
-_POLL_WAIT_SECONDS = 2
+# Short, because the response reports lost leases, and other loops may be waiting for it.
+_ACCEPTING_POLL_SECONDS = 2
+
+# Below the usual timeouts of gateways.
+_IDLE_POLL_SECONDS = 10
+
+# The request that ends the polls is repeated, because it may overtake one, or reach another node.
+_END_POLLS_INTERVAL_SECONDS = 0.25
 
 # How long a finished event waits for the partition's other running handlers.
 _LINGER_SECONDS = 0.002
@@ -50,6 +56,7 @@ class TakeCombiner:
         # The number of loops that have an event of a partition, and have not yet asked for the next.
         self._running: Counter[Partition] = Counter()
         self._open_batches: dict[Partition, _Batch] = {}
+        self._running_polls = 0
 
     async def take(self, partition: Partition | None, finished: Lease | None) -> Any:
         """Polls once for a loop's next event. Returns a response with at most one, or None if the worker stops before there is one.
@@ -76,6 +83,18 @@ class TakeCombiner:
         response = await batch.response
         return response and response | {"events": response["events"][index : index + 1]}
 
+    async def end_polls_after_stop(self) -> None:
+        """Asks the server to answer the running polls once the worker stops. Runs until it is cancelled.
+
+        Aborting a poll could discard a response with a lease, which would cost the event an attempt.
+        """
+        while True:
+            await asyncio.sleep(_END_POLLS_INTERVAL_SECONDS)
+            if self._running_polls and self._is_stopping():
+                # After a failure, the polls end by themselves, or at the deadline of the stop.
+                with suppress(OttlaError):
+                    await Call(self._queue.transport).send(self._queue.request("ack", {"end_polls": self._worker}))
+
     async def _send(self, partition: Partition) -> Any:
         if partition in self._running:
             with suppress(TimeoutError):
@@ -87,20 +106,25 @@ class TakeCombiner:
         """Retries have the same id, so they get the events of a lost response."""
         if self._is_stopping():
             return None
-        fields: dict[str, object] = {"id": str(uuid.uuid4()), "worker": self._worker, "wait_ms": _POLL_WAIT_SECONDS * 1000}
+        wait = _ACCEPTING_POLL_SECONDS if finished else _IDLE_POLL_SECONDS
+        fields: dict[str, object] = {"id": str(uuid.uuid4()), "worker": self._worker, "wait_ms": wait * 1000}
         if self._raw:
             fields["raw"] = True
         if finished:
             fields["accept"] = [lease.token for lease in finished]
         if len(finished) > 1:
             fields |= {"max_events": len(finished), "concurrent": True}
-        request = self._queue.request("take", fields, _POLL_WAIT_SECONDS)
+        first = self._queue.request("take", fields | {"first_attempt": True}, wait)
+        retry = self._queue.request("take", fields, wait)
+        self._running_polls += 1
         try:
-            response = await Call(self._queue.transport).send_with_retries(request, self._is_stopping)
+            response = await Call(self._queue.transport).send_with_retries(first, self._is_stopping, retry)
         except OttlaError as error:
             if error.retriable:
                 return None
             raise
+        finally:
+            self._running_polls -= 1
         for lease in finished:
             if lease.token in response["lost"]:
                 lease.mark_lost()

@@ -122,11 +122,12 @@ class Call:
     def _has_time(self) -> bool:
         return time.monotonic() < self._deadline
 
-    async def send_with_retries(self, request: Request, give_up: Callable[[], bool] = lambda: False) -> Any:
+    async def send_with_retries(self, request: Request, give_up: Callable[[], bool] = lambda: False, retry: Request | None = None) -> Any:
         """Repeats a request after retriable errors. The final error's `may_be_appended` covers all attempts.
 
         Args:
             give_up: Ends the retries with the last error, but does not abort an attempt.
+            retry: Replaces the request after its first attempt.
         """
         may_be_appended = False
         while True:
@@ -137,6 +138,7 @@ class Call:
                 error.retriable = error.retriable or error.code == request.retried_code
                 if not error.retriable or not await until_stopped(self.back_off(error), give_up) or give_up():
                     raise
+            request = retry or request
 
     async def send(self, request: Request) -> Any:
         """Makes one attempt, and returns the parsed response."""

@@ -107,7 +107,11 @@ class Worker:
             warn("Stopped without a response from the server, events may be redelivered: queue=%s", self.queue.name)
 
     async def _run_loops(self) -> bool:
-        await asyncio.gather(*(loop.run() for loop in self._loops))
+        end_polls = asyncio.create_task(self.takes.end_polls_after_stop())
+        try:
+            await asyncio.gather(*(loop.run() for loop in self._loops))
+        finally:
+            end_polls.cancel()
         return True
 
 

@@ -222,10 +222,10 @@ public final class OttlaWorker implements AutoCloseable {
    */
   public void run(JobHandler handler) {
     // Each loop needs one thread for the handler and one for lease renewals. One more enforces time
-    // limits and the deadline of a stop.
+    // limits and the deadline of a stop, and another ends the polls.
     var executor =
         new ScheduledThreadPoolExecutor(
-            2 * concurrency + 1, Transport.daemonThreadFactory("ottla-worker"));
+            2 * concurrency + 2, Transport.daemonThreadFactory("ottla-worker"));
     executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
       var client = new QueueClient(transport, cluster, queue, raw, warnings);
@@ -234,7 +234,7 @@ public final class OttlaWorker implements AutoCloseable {
       for (int i = 0; i < concurrency; i++) {
         loops.add(new WorkerLoop(client, takes, executor, handler, closed));
       }
-      runAll(loops, executor, transport);
+      runAll(loops, takes, executor, transport);
     } finally {
       close();
       executor.shutdownNow();
@@ -242,12 +242,16 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   private void runAll(
-      List<WorkerLoop> loops, ScheduledExecutorService executor, Transport transport) {
+      List<WorkerLoop> loops,
+      TakeCombiner takes,
+      ScheduledExecutorService executor,
+      Transport transport) {
     CompletableFuture<Void> ended =
         CompletableFuture.allOf(
             loops.stream()
                 .map(loop -> CompletableFuture.runAsync(loop, executor))
                 .toArray(CompletableFuture<?>[]::new));
+    executor.execute(() -> endPollsOnceClosed(takes));
     InterruptedException interrupt = awaitHandlers(loops);
     var unused = executor.schedule(transport::abort, stopTimeout.toNanos(), TimeUnit.NANOSECONDS);
     Throwable failure =
@@ -262,6 +266,18 @@ public final class OttlaWorker implements AutoCloseable {
       throw failure instanceof OttlaException error
           ? error
           : OttlaException.of("worker_failed", "The worker failed: " + failure, failure);
+    }
+  }
+
+  private void endPollsOnceClosed(TakeCombiner takes) {
+    try {
+      closed.await();
+      while (true) {
+        takes.endPolls();
+        Thread.sleep(TakeCombiner.END_POLLS_INTERVAL_MS);
+      }
+    } catch (InterruptedException e) {
+      // All loops have ended.
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,11 +26,14 @@ import org.jspecify.annotations.Nullable;
  * monitor guards the maps and the open batches, and is not held during a request.
  */
 final class TakeCombiner {
-  /**
-   * Short, because a stop waits for the poll. Aborting it could discard a response with a lease,
-   * which would cost the event an attempt.
-   */
-  private static final int LONG_POLL_MS = 2000;
+  /** Short, because the response reports lost leases, and other loops may be waiting for it. */
+  private static final int ACCEPTING_POLL_MS = 2000;
+
+  /** Below the usual timeouts of gateways. */
+  private static final int IDLE_POLL_MS = 10_000;
+
+  /** How often {@link #endPolls} is called. It may overtake a poll, or reach another node. */
+  static final long END_POLLS_INTERVAL_MS = 250;
 
   /** How long a finished event waits for the partition's other running handlers. */
   private static final long LINGER_NANOS = MILLISECONDS.toNanos(2);
@@ -42,6 +46,7 @@ final class TakeCombiner {
 
   private final QueueClient queue;
   private final CountDownLatch closed;
+  private final AtomicInteger runningPolls = new AtomicInteger();
 
   /** The number of loops that have an event of a partition, and have not yet asked for the next. */
   private final Map<TopicPartition, Integer> runningCounts = new HashMap<>();
@@ -133,23 +138,42 @@ final class TakeCombiner {
     openBatches.remove(partition);
   }
 
+  /**
+   * Asks the server to answer the running polls of a closed worker. Aborting them could discard a
+   * response with a lease, which would cost the event an attempt. Blocks.
+   */
+  void endPolls() {
+    try {
+      if (runningPolls.get() > 0) {
+        queue.send(queue.request("ack").field("end_polls", worker));
+      }
+    } catch (OttlaException e) {
+      // The polls end by themselves, or at the deadline of the stop.
+    }
+  }
+
+  private Request takeRequest(String id, List<Lease> finished) {
+    boolean isShared = finished.size() > 1;
+    int waitMs = finished.isEmpty() ? IDLE_POLL_MS : ACCEPTING_POLL_MS;
+    return queue
+        .request("take")
+        .field("id", id)
+        .field("worker", worker)
+        .field("wait_ms", waitMs)
+        .field("raw", queue.raw() ? true : null)
+        .field("max_events", isShared ? finished.size() : null)
+        .field("concurrent", isShared ? true : null)
+        .field("accept", finished.isEmpty() ? null : finished.stream().map(Lease::token).toList())
+        .maxWait(Duration.ofMillis(waitMs));
+  }
+
   /** Retries have the same id, so they get the events of a lost response. */
   private @Nullable List<Delivery> poll(List<Lease> finished) {
-    boolean isShared = finished.size() > 1;
-    Request request =
-        queue
-            .request("take")
-            .field("id", UUID.randomUUID().toString())
-            .field("worker", worker)
-            .field("wait_ms", LONG_POLL_MS)
-            .field("raw", queue.raw() ? true : null)
-            .field("max_events", isShared ? finished.size() : null)
-            .field("concurrent", isShared ? true : null)
-            .field(
-                "accept", finished.isEmpty() ? null : finished.stream().map(Lease::token).toList())
-            .maxWait(Duration.ofMillis(LONG_POLL_MS));
+    String id = UUID.randomUUID().toString();
+    Request request = takeRequest(id, finished).field("first_attempt", true);
     Retries retries = queue.newRetries();
     for (long delayNanos = 0; !awaitClose(delayNanos); ) {
+      runningPolls.incrementAndGet();
       try {
         PageParser.Parsed response = queue.send(request);
         List<String> lost = response.otherFields().texts("lost");
@@ -163,6 +187,9 @@ final class TakeCombiner {
           throw e;
         }
         delayNanos = retries.onFailure(e);
+        request = takeRequest(id, finished);
+      } finally {
+        runningPolls.decrementAndGet();
       }
     }
     return null;
