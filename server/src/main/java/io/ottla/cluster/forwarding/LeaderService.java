@@ -8,6 +8,7 @@ import io.ottla.replication.rpc.RpcDispatcher;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Locale;
 
 /**
  * The server side of {@link LeaderRpc}. A request is served only while this node is the group's
@@ -31,6 +32,14 @@ abstract class LeaderService implements PeerService {
     if (!group.confirmLeadership(System.nanoTime(), true)) {
       throw LeaderRpc.notLeader("this node could not confirm its leadership");
     }
+  }
+
+  @Override
+  public final String requestType(Frame request) throws IOException {
+    LeaderRpc rpc = LeaderRpc.of(request);
+    return rpc == LeaderRpc.REQUEST
+        ? dispatcher.requestType(request.body().position(Long.BYTES))
+        : rpc.name().toLowerCase(Locale.ROOT);
   }
 
   @Override

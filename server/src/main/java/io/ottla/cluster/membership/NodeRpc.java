@@ -134,6 +134,11 @@ final class NodeRpc implements PeerService {
   }
 
   @Override
+  public String requestType(Frame request) throws IOException {
+    return request.kind() == REQUEST ? dispatcher.requestType(request.body()) : OTHER_REQUEST;
+  }
+
+  @Override
   public ConnectionHandler newHandler() {
     return request -> {
       if (request.kind() != REQUEST) {

@@ -78,6 +78,15 @@ public final class RaftInbox implements PeerService {
   }
 
   @Override
+  public String requestType(Frame request) throws IOException {
+    return switch (BrokerRpc.of(request)) {
+      case APPEND -> "append";
+      case HEARTBEAT -> "heartbeat";
+      default -> OTHER_REQUEST;
+    };
+  }
+
+  @Override
   public ConnectionHandler newHandler() {
     return new InboxConnection();
   }

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -62,7 +63,7 @@ public final class PeerServer implements AutoCloseable {
   private final PendingHandshakes handshakes;
   private final RejectionLog rejectionLog = new RejectionLog();
   private final LongAdder receivedBytes = new LongAdder();
-  private final LongAdder requestCount = new LongAdder();
+  private final Map<String, LongAdder> requestCounts = new ConcurrentHashMap<>();
   private final LongAdder sentBytes = new LongAdder();
 
   private PeerServer(ServerSocket serverSocket, Optional<PeerTls> tls, int maxHandshakes) {
@@ -120,7 +121,14 @@ public final class PeerServer implements AutoCloseable {
    * Returns the number of requests received, excluding heartbeats. It is constant on an idle node.
    */
   public long requestCount() {
-    return requestCount.sum();
+    return requestCounts.values().stream().mapToLong(LongAdder::sum).sum();
+  }
+
+  /** Returns the parts of {@link #requestCount}, by {@link PeerService#requestType}. */
+  public Map<String, Long> requestCounts() {
+    Map<String, Long> counts = new TreeMap<>();
+    requestCounts.forEach((type, count) -> counts.put(type, count.sum()));
+    return counts;
   }
 
   /**
@@ -283,13 +291,10 @@ public final class PeerServer implements AutoCloseable {
           in.skipNBytes(e.bodyBytes);
           continue;
         }
-        if (!(service instanceof HeartbeatService)) {
-          requestCount.increment();
-        }
         receivedBytes.add(request.bodyBytes());
         responded.join();
         responded =
-            handleRequest(handler, request)
+            handleRequest(service, handler, request)
                 .thenAccept(response -> respond(response, rawSocket, out));
       }
     }
@@ -318,9 +323,14 @@ public final class PeerServer implements AutoCloseable {
     return service;
   }
 
-  private static CompletableFuture<Frame> handleRequest(
-      PeerService.ConnectionHandler handler, Frame request) {
+  private CompletableFuture<Frame> handleRequest(
+      PeerService service, PeerService.ConnectionHandler handler, Frame request) {
     try {
+      if (!(service instanceof HeartbeatService)) {
+        requestCounts
+            .computeIfAbsent(service.requestType(request), _ -> new LongAdder())
+            .increment();
+      }
       return handler.handleAsync(request).exceptionally(failure -> errorResponse(request, failure));
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.completedFuture(errorResponse(request, e));

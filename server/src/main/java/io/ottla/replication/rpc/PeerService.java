@@ -7,6 +7,18 @@ import java.util.concurrent.Executor;
 
 /** A named RPC service that a node exposes to its peers. Thread-safe. */
 public interface PeerService {
+  /** The {@link #requestType} of all requests that are not counted separately. */
+  String OTHER_REQUEST = "other";
+
+  /**
+   * Returns the name under which a request is counted, from a fixed set.
+   *
+   * @throws IOException to reject a malformed request
+   */
+  default String requestType(Frame request) throws IOException {
+    return OTHER_REQUEST;
+  }
+
   /** Returns the maximum size of a request body. A larger request is rejected. */
   default int maxRequestBytes() {
     return Frame.maxBodyBytes();

@@ -61,6 +61,12 @@ public final class RpcDispatcher {
     }
   }
 
+  /** Implements {@link PeerService#requestType}. Advances the input. */
+  public String requestType(ByteBuffer input) throws IOException {
+    String typeId = RpcCodec.decodeTypeId(input);
+    return routes.containsKey(typeId) ? typeId : PeerService.OTHER_REQUEST;
+  }
+
   /**
    * Decodes a request, runs its handler on the calling thread, and returns the encoded response.
    *

@@ -131,6 +131,7 @@ class NodesTest {
     }
     assertThat(controllers).isEqualTo(1);
     assertThat(page.value("ottla_node_received_bytes_total")).isPositive();
+    assertThat(page.value("ottla_node_requests_total", "kind", "append")).isPositive();
     assertThat(page.value("ottla_broker_rebuilding_replicas", "broker", "" + node)).isZero();
   }
 

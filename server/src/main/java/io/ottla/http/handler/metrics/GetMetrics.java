@@ -344,6 +344,7 @@ public final class GetMetrics implements RequestHandler {
     scrape.add(Metric.NODE_VIEW_AGE, nodes.quorum().freshness().age().toMillis() / 1e3);
     addPlacement(scrape, nodes);
     scrape.add(Metric.NODE_RECEIVED, nodes.traffic().receivedBytes());
+    nodes.traffic().requests().forEach((kind, n) -> scrape.add(Metric.NODE_REQUESTS, n, kind));
     scrape.add(Metric.NODE_SENT, nodes.traffic().sentBytes());
     scrape.set(Metric.FORWARDED_TIME, counts.forwarded().latencyNanos());
     scrape.add(Metric.FORWARDED_FAILURES, counts.forwarded().failures());

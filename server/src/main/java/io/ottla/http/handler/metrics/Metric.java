@@ -446,6 +446,11 @@ public enum Metric {
       COUNTER,
       "ottla_node_received_bytes_total",
       "[experimental] Bytes received from brokers on other nodes, mainly replicated entries."),
+  NODE_REQUESTS(
+      COUNTER,
+      "ottla_node_requests_total",
+      "[internal] Requests from other nodes, except node heartbeats and forwarded HTTP requests.",
+      "kind"),
   NODE_SENT(
       COUNTER,
       "ottla_node_sent_bytes_total",
