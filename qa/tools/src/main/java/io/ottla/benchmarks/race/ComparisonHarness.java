@@ -19,7 +19,10 @@ final class ComparisonHarness {
   enum Protocol {
     KAFKA,
     HTTP,
-    JOBS
+    JOBS,
+    IDLE_WORKERS,
+    WAITING_READERS,
+    WEBHOOKS
   }
 
   /** Measures a workload for about the given time. */
@@ -47,6 +50,10 @@ final class ComparisonHarness {
     return options;
   }
 
+  String scenarioName() {
+    return scenarioName;
+  }
+
   void run(String name, ComparisonScenario scenario) throws IOException, InterruptedException {
     scenarioName = name;
     scenario.run(this);
@@ -58,13 +65,14 @@ final class ComparisonHarness {
     return Duration.ofSeconds(Math.min(options.warmUpSeconds, MAX_SETTLE_SECONDS));
   }
 
-  /**
-   * Runs a discarded round, which is long for the first load on a protocol, and then the measured
-   * ones.
-   */
+  /** Returns the time for a load's warm-up, which is long for the first load on a protocol. */
+  Duration nextWarmUpTime(Protocol protocol) {
+    return warmProtocols.add(protocol) ? Duration.ofSeconds(options.warmUpSeconds) : settleTime();
+  }
+
+  /** Runs a discarded round, and then the measured ones. */
   void warmUpAndMeasure(Protocol protocol, Round round) throws IOException, InterruptedException {
-    round.measure(
-        warmProtocols.add(protocol) ? Duration.ofSeconds(options.warmUpSeconds) : settleTime());
+    round.measure(nextWarmUpTime(protocol));
     measure(round);
   }
 
@@ -74,14 +82,18 @@ final class ComparisonHarness {
     }
   }
 
-  /** Appends metrics of the current scenario to the results file, and prints them. */
-  void save(Map<Metric, Double> metrics) throws IOException {
+  /**
+   * Appends metrics of the current scenario and the servers' age to the results file, and prints
+   * them.
+   */
+  void save(Map<Metric, Double> measured) throws IOException {
+    Map<Metric, Double> metrics = new TreeMap<>(measured);
+    metrics.put(Metric.AGE, system.age().toMillis() / 1e3);
     Results.append(resultsFile, scenarioName, system.entrant(), metrics);
     StringJoiner line = new StringJoiner(" ", system.entrant() + " " + scenarioName + ": ", "");
-    new TreeMap<>(metrics)
-        .forEach(
-            (metric, value) ->
-                line.add(metric.name().toLowerCase(Locale.ROOT) + "=" + Report.format(value)));
+    metrics.forEach(
+        (metric, value) ->
+            line.add(metric.name().toLowerCase(Locale.ROOT) + "=" + Report.format(value)));
     System.err.println(line);
   }
 

@@ -15,6 +15,8 @@ enum Entrant {
   KAFKA_FSYNC("Kafka with fsync"),
   /** One Ottla process that contains three brokers. */
   OTTLA_SINGLE("Ottla, one process"),
+  /** Three Ottla nodes with the smallest {@code memory}. */
+  OTTLA_SMALL("Ottla, small profile"),
   /** A primary and two standbys, of which one must fsync each commit. */
   POSTGRES("PostgreSQL"),
   /** Three nodes with quorum queues and publisher confirms. */
@@ -38,7 +40,7 @@ enum Entrant {
   }
 
   boolean isOttla() {
-    return this == OTTLA || this == OTTLA_SINGLE;
+    return this == OTTLA || this == OTTLA_SINGLE || this == OTTLA_SMALL;
   }
 
   boolean speaksKafka() {
@@ -51,7 +53,7 @@ enum Entrant {
       case POSTGRES -> List.of("postgres", "--version");
       case RABBITMQ -> List.of("rabbitmqctl", "version");
       case NATS -> List.of("nats-server", "--version");
-      case KAFKA, KAFKA_FSYNC, OTTLA, OTTLA_SINGLE -> List.of();
+      case KAFKA, KAFKA_FSYNC, OTTLA, OTTLA_SINGLE, OTTLA_SMALL -> List.of();
     };
   }
 

@@ -1,7 +1,7 @@
 package io.ottla.benchmarks.race;
 
-import io.ottla.benchmarks.race.ComparisonHarness.Protocol;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -10,62 +10,150 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Measures the time from when a job is due to be published until a handler starts, with 16 idle
- * workers and 100 jobs per second.
+ * Measures the time from when a job is due to be published until a waiting receiver has it, at a
+ * low, even rate.
+ *
+ * @param count the number of receivers
+ * @param usesProducer whether the system's Java producer publishes. Otherwise a {@link PlainSender}
+ *     does, and the scenario applies only to Ottla
  */
-record JobDelayScenario() implements ComparisonScenario {
-  private static final String QUEUE = "job-delay";
-  private static final int WORKERS = 16;
-  private static final int JOBS_PER_SECOND = 100;
+record JobDelayScenario(Receiver receiver, int count, boolean usesProducer)
+    implements ComparisonScenario {
+  /** Few enough that a job still finds an idle worker. */
+  private static final int WARM_UP_JOBS_IN_FLIGHT = 3;
+
+  /** The small profile does not allow the connections of many more. */
+  private static final int MAX_SMALL_PROFILE_RECEIVERS = 256;
 
   @Override
   public boolean appliesTo(Entrant entrant) {
-    return !entrant.isKafka();
+    return switch (entrant) {
+      case OTTLA, OTTLA_SINGLE -> true;
+      case OTTLA_SMALL -> count <= MAX_SMALL_PROFILE_RECEIVERS;
+      case RABBITMQ -> usesProducer;
+      case POSTGRES, NATS -> usesProducer && receiver == Receiver.WORKER;
+      case KAFKA, KAFKA_FSYNC -> false;
+    };
   }
 
   @Override
   public void run(ComparisonHarness harness) throws IOException, InterruptedException {
-    JobQueues queues = (JobQueues) harness.system();
-    queues.createQueue(QUEUE);
-    Recorder delayMicros = new Recorder(3);
-    Semaphore handled = new Semaphore(0);
-    try (Workers workers =
-            new Workers(
-                job -> {
-                  delayMicros.recordValue(
-                      (System.nanoTime() - JobPublisher.dueNanosOf(job)) / 1_000);
-                  handled.release();
-                });
-        JobPublisher publisher =
-            JobPublisher.open(harness, QUEUE, ProducerLoad.atRate(JOBS_PER_SECOND))) {
-      queues.startWorkers(QUEUE, WORKERS, workers);
-      harness.warmUpAndMeasure(
-          Protocol.JOBS,
-          duration -> {
-            int jobs = Math.toIntExact(JOBS_PER_SECOND * duration.toSeconds());
-            ResourceUsage before = harness.system().usage();
-            publishEvenly(publisher, jobs);
-            if (!handled.tryAcquire(jobs, Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
-              workers.checkNoFailure();
-              throw new IOException("not all jobs were delivered");
-            }
-            Map<Metric, Double> metrics = harness.system().usage().since(before, jobs);
-            Histogram delays = delayMicros.getIntervalHistogram();
-            metrics.put(Metric.P50, delays.getValueAtPercentile(50) / 1e3);
-            metrics.put(Metric.P99, delays.getValueAtPercentile(99) / 1e3);
-            return metrics;
-          });
+    String name = harness.scenarioName();
+    Deliveries deliveries = new Deliveries(receiver.readsAll() ? count : 1);
+    try (Workers workers = deliveries.workers) {
+      if (harness.system() instanceof OttlaNodes ottla) {
+        receiver.start(ottla, name, count, workers);
+      } else {
+        JobQueues queues = (JobQueues) harness.system();
+        queues.createQueue(name);
+        queues.startWorkers(name, count, workers);
+      }
+      try (JobPublisher publisher = openPublisher(harness, name, workers)) {
+        warmUp(publisher, deliveries, harness.nextWarmUpTime(receiver.protocol()));
+        ComparisonHarness.Round round =
+            duration -> countAndMeasure(harness, publisher, deliveries, duration);
+        round.measure(harness.settleTime());
+        harness.measure(round);
+      }
     }
   }
 
-  private static void publishEvenly(JobPublisher publisher, int jobs) {
+  private JobPublisher openPublisher(ComparisonHarness harness, String name, Workers workers)
+      throws IOException, InterruptedException {
+    if (usesProducer) {
+      return JobPublisher.open(harness, name, ProducerLoad.atRate(harness.options().jobsPerSecond));
+    }
+    return new JobPublisher(
+        new PlainSender(
+            ((OttlaNodes) harness.system()).httpAddress(1),
+            name,
+            receiver == Receiver.LIBRARY_BY_KEY,
+            workers,
+            receiver == Receiver.PUBLISHER ? workers::handle : _ -> {}));
+  }
+
+  /**
+   * Publishes a job whenever one has arrived. A JVM optimizes a method after thousands of calls,
+   * which would take minutes at the measured rate, both in a server and in this process.
+   */
+  private static void warmUp(JobPublisher publisher, Deliveries deliveries, Duration duration)
+      throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + duration.toNanos();
+    for (int i = 0; i < WARM_UP_JOBS_IN_FLIGHT; i++) {
+      publisher.publish(System.nanoTime());
+    }
+    while (System.nanoTime() - deadlineNanos < 0) {
+      deliveries.await(1);
+      publisher.publish(System.nanoTime());
+    }
+    deliveries.await(WARM_UP_JOBS_IN_FLIGHT);
+  }
+
+  private static Map<Metric, Double> countAndMeasure(
+      ComparisonHarness harness, JobPublisher publisher, Deliveries deliveries, Duration duration)
+      throws IOException, InterruptedException {
+    SystemUnderTest system = harness.system();
+    int jobs = Math.toIntExact(harness.options().jobsPerSecond * duration.toSeconds());
+    if (!system.entrant().isOttla()) {
+      return measure(harness, publisher, deliveries, jobs);
+    }
+    OttlaCounters before = OttlaCounters.read(system);
+    Map<Metric, Double> metrics = measure(harness, publisher, deliveries, jobs);
+    OttlaCounters after = OttlaCounters.read(system);
+    metrics.putAll(after.since(before, jobs));
+    System.err.println(after.describeSince(before, jobs));
+    return metrics;
+  }
+
+  private static Map<Metric, Double> measure(
+      ComparisonHarness harness, JobPublisher publisher, Deliveries deliveries, int jobs)
+      throws IOException, InterruptedException {
+    ResourceUsage before = harness.system().usage();
+    publishEvenly(publisher, jobs, harness.options().jobsPerSecond);
+    deliveries.await(jobs);
+    ResourceUsage after = harness.system().usage();
+    Map<Metric, Double> metrics = after.since(before, jobs);
+    Histogram delays = deliveries.delayMicros.getIntervalHistogram();
+    metrics.put(Metric.P50, delays.getValueAtPercentile(50) / 1e3);
+    metrics.put(Metric.P99, delays.getValueAtPercentile(99) / 1e3);
+    metrics.put(Metric.CLIENT_CPU, after.clientCpuPercentSince(before));
+    return metrics;
+  }
+
+  private static void publishEvenly(JobPublisher publisher, int jobs, int perSecond) {
     long startNanos = System.nanoTime();
     for (int i = 0; i < jobs; i++) {
-      long dueNanos = startNanos + TimeUnit.SECONDS.toNanos(i) / JOBS_PER_SECOND;
+      long dueNanos = startNanos + TimeUnit.SECONDS.toNanos(i) / perSecond;
       while (dueNanos - System.nanoTime() > 0) {
         LockSupport.parkNanos(dueNanos - System.nanoTime());
       }
       publisher.publish(dueNanos);
+    }
+  }
+
+  /** Counts and times the jobs that arrive. Thread-safe. */
+  private static final class Deliveries {
+    private final Recorder delayMicros = new Recorder(3);
+    private final Semaphore arrived = new Semaphore(0);
+    private final Workers workers = new Workers(this::onArrival);
+    private final int perJob;
+
+    Deliveries(int perJob) {
+      this.perJob = perJob;
+    }
+
+    private void onArrival(String job) {
+      delayMicros.recordValue((System.nanoTime() - JobPublisher.dueNanosOf(job)) / 1_000);
+      arrived.release();
+    }
+
+    void await(int jobs) throws IOException, InterruptedException {
+      boolean isComplete =
+          arrived.tryAcquire(jobs * perJob, Await.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      workers.checkNoFailure();
+      if (!isComplete) {
+        throw new IOException("not all jobs were delivered");
+      }
     }
   }
 }

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes jobs with the system's own client. A job is a JSON string of 200 bytes, which starts
- * with the time at which it was due. One owner at a time.
+ * Publishes jobs. A job is a JSON string of 200 bytes, which starts with the time at which it was
+ * due. One owner at a time.
  */
 final class JobPublisher implements AutoCloseable {
   private static final int STAMP_DIGITS = 16;
@@ -21,10 +21,11 @@ final class JobPublisher implements AutoCloseable {
   private final RecordSender sender;
   private int nextText;
 
-  private JobPublisher(RecordSender sender) {
+  JobPublisher(RecordSender sender) {
     this.sender = sender;
   }
 
+  /** Returns a publisher that uses the system's own client. */
   static JobPublisher open(ComparisonHarness harness, String queue, ProducerLoad load)
       throws IOException, InterruptedException {
     return new JobPublisher(

@@ -38,7 +38,8 @@ record JobScenario(int workerCount, Kind kind) implements ComparisonScenario {
     try (Workers workers = new Workers(_ -> backlog.finishJob());
         backlog) {
       if (kind == Kind.LIBRARY) {
-        ((OttlaNodes) queues).startLibraryWorkers(queue, workerCount, workers);
+        ((OttlaNodes) queues)
+            .startLibraryWorkers(queue, workerCount, harness.system().nodes(), workers);
       } else {
         queues.startWorkers(queue, workerCount, workers);
       }

@@ -11,7 +11,6 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -69,9 +68,10 @@ public final class KafkaComparisonBench implements Callable<Integer> {
       description =
           "Systems to measure, in order. Default: kafka, ottla, kafka-fsync"
               + " (log.flush.interval.messages=1) and ottla-single (one process). The others are"
-              + " postgres, rabbitmq and nats, whose programs must be on the PATH.")
+              + " ottla-small (the smallest memory), and postgres, rabbitmq and nats, whose"
+              + " programs must be on the PATH.")
   private List<Entrant> entrants =
-      Stream.of(Entrant.values()).filter(Entrant::speaksKafka).toList();
+      List.of(Entrant.KAFKA, Entrant.OTTLA, Entrant.KAFKA_FSYNC, Entrant.OTTLA_SINGLE);
 
   @Mixin private RaceOptions options;
 
@@ -152,16 +152,19 @@ public final class KafkaComparisonBench implements Callable<Integer> {
     return file;
   }
 
-  private List<String> measureCommand(Entrant entrant, Path directory) {
+  private List<String> measureCommand(Entrant entrant, Path directory) throws IOException {
     List<String> command =
         new ArrayList<>(List.of("unshare", "--net", "--pid", "--mount-proc", "--kill-child"));
     if (!"root".equals(System.getProperty("user.name"))) {
       command.add("--map-root-user");
     }
     command.addAll(List.of("sh", "-c", NAMESPACE_SETUP, "sh"));
+    List<String> classPath = new ArrayList<>(options.clientJars());
+    classPath.add(System.getProperty("java.class.path"));
+    classPath.add(RaceOptions.HOME.resolve(CLIENT_JARS).toString());
     JavaProgram self =
         new JavaProgram(
-            System.getProperty("java.class.path") + ":" + RaceOptions.HOME.resolve(CLIENT_JARS),
+            String.join(":", classPath),
             KafkaComparisonBench.class.getName(),
             List.of(
                 "-Xms512m",
@@ -177,7 +180,8 @@ public final class KafkaComparisonBench implements Callable<Integer> {
   private SystemUnderTest newSystem(Entrant entrant, MachineNetwork network, Path directory) {
     return switch (entrant) {
       case KAFKA, KAFKA_FSYNC -> new KafkaBrokers(entrant, network, directory, options);
-      case OTTLA, OTTLA_SINGLE -> new OttlaNodes(entrant, network, directory, options.launcher);
+      case OTTLA, OTTLA_SINGLE, OTTLA_SMALL ->
+          new OttlaNodes(entrant, network, directory, options.launcher);
       case POSTGRES -> new PostgresNodes(network, directory);
       case RABBITMQ -> new RabbitNodes(network, directory);
       case NATS -> new NatsNodes(network, directory);

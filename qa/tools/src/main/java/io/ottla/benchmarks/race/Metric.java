@@ -7,7 +7,10 @@ enum Metric {
   P50("median latency, ms"),
   P99("p99 latency, ms"),
   CPU("CPU, % of a core"),
+  COMPILER_CPU("of which the JIT compiler"),
   CPU_PER_RECORD("CPU per record, µs"),
+  PROPOSALS("proposals per record"),
+  CALLS("calls between nodes per record"),
   SWITCHES("context switches/s"),
   MEMORY("resident memory, MiB"),
   DEVICE_PER_RECORD("bytes written per record"),
@@ -19,7 +22,8 @@ enum Metric {
   GROUP_JOIN("time to join the group, ms"),
   FIRST_WRITE("time from the start until a write, ms"),
   KAFKA_OUTAGE("time until a Kafka write, ms"),
-  HTTP_OUTAGE("time until an HTTP write, ms");
+  HTTP_OUTAGE("time until an HTTP write, ms"),
+  AGE("age of the servers, s");
 
   private final String title;
 

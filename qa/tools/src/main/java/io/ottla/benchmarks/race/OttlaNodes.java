@@ -13,8 +13,11 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import tools.jackson.databind.node.ObjectNode;
 
-/** One or three Ottla servers, started by the launcher with default settings. Not thread-safe. */
+/** One or three Ottla servers, started by the launcher. Not thread-safe. */
 final class OttlaNodes extends SystemUnderTest implements JobQueues {
+  private static final String SMALLEST_MEMORY = "400MiB";
+  private static final int MAX_HANDLERS_PER_WORKER = 1_000;
+
   private final Path launcher;
 
   OttlaNodes(Entrant entrant, MachineNetwork network, Path directory, Path launcher) {
@@ -35,6 +38,12 @@ final class OttlaNodes extends SystemUnderTest implements JobQueues {
     command.addAll(List.of("--host", network().address(node)));
     command.addAll(List.of("--port", Integer.toString(url(node).getPort())));
     command.addAll(List.of("--data-dir", dataDirectory(node).toString()));
+    // All clients and webhook endpoints have the load generator's address.
+    command.addAll(List.of("--limits-proxies", network().hostAddress()));
+    command.addAll(List.of("--webhook-hosts", network().hostAddress()));
+    if (entrant() == Entrant.OTTLA_SMALL) {
+      command.addAll(List.of("--memory", SMALLEST_MEMORY));
+    }
     if (nodes().size() > 1) {
       String peers = nodes().stream().map(this::peerAddress).collect(Collectors.joining(","));
       command.addAll(List.of("--peer", peerAddress(node), "--join", peers));
@@ -58,12 +67,18 @@ final class OttlaNodes extends SystemUnderTest implements JobQueues {
 
   @Override
   public void createQueue(String name) throws IOException, InterruptedException {
+    create("/queue", name, Api.object().put("lease_ms", LEASE.toMillis()));
+  }
+
+  /** Creates a queue or webhook, and a topic of the same name. */
+  void create(String path, String name, ObjectNode settings)
+      throws IOException, InterruptedException {
     ensureTopic(name, BROKERS);
-    ObjectNode queue = Api.object().put("name", name).put("lease_ms", LEASE.toMillis());
+    ObjectNode queue = settings.deepCopy().put("name", name);
     queue.putArray("topics").add(name);
     try (Api api = new Api(url(1))) {
       Await.until(
-          name + " exists", () -> Set.of(201, 409).contains(api.post("/queue", queue).status()));
+          name + " exists", () -> Set.of(201, 409).contains(api.post(path, queue).status()));
     }
   }
 
@@ -71,18 +86,23 @@ final class OttlaNodes extends SystemUnderTest implements JobQueues {
   @Override
   public void startWorkers(String queue, int count, Workers workers) throws IOException {
     for (int i = 0; i < count; i++) {
-      URI url = url(i % nodes().size() + 1);
-      var address = new InetSocketAddress(url.getHost(), url.getPort());
-      workers.repeat(workers.own(new HttpWorker(address, queue, workers))::next);
+      PlainClient client = workers.own(new PlainClient(httpAddress(i % nodes().size() + 1)));
+      workers.repeat(new HttpWorker(client, queue, workers)::next);
     }
   }
 
-  /** Like {@link #startWorkers}, with one {@link OttlaWorker} per node that runs many handlers. */
-  void startLibraryWorkers(String queue, int count, Workers workers) {
-    for (int node : nodes()) {
-      int handlers = (count + node - 1) / nodes().size();
+  InetSocketAddress httpAddress(int node) {
+    URI url = url(node);
+    return new InetSocketAddress(url.getHost(), url.getPort());
+  }
+
+  /** Like {@link #startWorkers}, with few {@link OttlaWorker}s that run many handlers each. */
+  void startLibraryWorkers(String queue, int count, List<Integer> nodes, Workers workers) {
+    int instances = Math.max(nodes.size(), Math.ceilDiv(count, MAX_HANDLERS_PER_WORKER));
+    for (int i = 0; i < instances; i++) {
+      String url = url(nodes.get(i % nodes.size())).toString();
       OttlaWorker worker =
-          workers.stopWith(OttlaWorker.of(url(node).toString(), queue).concurrency(handlers));
+          workers.stopWith(OttlaWorker.of(url, queue).concurrency((count + i) / instances));
       workers.repeat(
           () -> worker.run(job -> workers.handle(String.valueOf(job.event().valueText()))));
     }

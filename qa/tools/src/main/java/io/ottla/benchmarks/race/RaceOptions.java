@@ -1,9 +1,13 @@
 package io.ottla.benchmarks.race;
 
 import io.ottla.benchmarks.load.PositiveCount;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Option;
 
@@ -11,6 +15,8 @@ import picocli.CommandLine.Option;
 final class RaceOptions {
   /** The root of this checkout. */
   static final Path HOME = Path.of(System.getProperty("ottla.home", "."));
+
+  private static final int DEFAULT_JOBS_PER_SECOND = 100;
 
   @Option(names = "--kafka", required = true, hidden = true)
   Path kafkaJars = Path.of("");
@@ -38,6 +44,12 @@ final class RaceOptions {
           "Warm-up time for the first load on each protocol. Later loads get at most 5 seconds."
               + " Default: ${DEFAULT-VALUE}.")
   int warmUpSeconds;
+
+  @Option(
+      names = "--job-rate",
+      converter = PositiveCount.class,
+      description = "Jobs per second in job-delay* and wait-*. Default: ${DEFAULT-VALUE}.")
+  int jobsPerSecond = DEFAULT_JOBS_PER_SECOND;
 
   /** Shortens the scenario {@code first-minute}, to test the benchmark itself. */
   @Option(
@@ -76,6 +88,20 @@ final class RaceOptions {
           "Kafka producer setting for all entrants, such as batch.size=131072. May be repeated.")
   Map<String, String> producerSettings = Map.of();
 
+  /** Returns the launcher's own Java client, because a server may reject a newer one's requests. */
+  List<String> clientJars() throws IOException {
+    List<String> jars = new ArrayList<>();
+    for (String name : List.of("cli/target/lib", "lib")) {
+      Path directory = launcher.toRealPath().resolveSibling(name);
+      if (Files.isDirectory(directory)) {
+        try (var found = Files.newDirectoryStream(directory, "ottla-client-*.jar")) {
+          found.forEach(jar -> jars.add(jar.toString()));
+        }
+      }
+    }
+    return jars;
+  }
+
   /** Returns one line with the conditions of a run that starts now. */
   String describeRun() {
     return "Measured on %s with %s cores, Java %s and %s (%s)"
@@ -86,6 +112,7 @@ final class RaceOptions {
                 kafkaJars.getFileName(),
                 kafkaHeap)
         + ", in %s rounds of %s s.".formatted(rounds, seconds)
+        + (jobsPerSecond == DEFAULT_JOBS_PER_SECOND ? "" : " Jobs/s: " + jobsPerSecond + ".")
         + (kafkaSettings.isEmpty() ? "" : " Kafka settings: " + kafkaSettings + ".")
         + (producerSettings.isEmpty() ? "" : " Producer settings: " + producerSettings + ".");
   }

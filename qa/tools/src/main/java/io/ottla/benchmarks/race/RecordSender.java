@@ -7,14 +7,14 @@ import java.net.URI;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A producer of one of the client libraries, for one topic. One owner at a time. */
+/** A producer for one topic. One owner at a time. */
 interface RecordSender extends AutoCloseable {
   /** Receives the outcome of a record on a thread of the client. */
   interface Completion {
     void accept(@Nullable Throwable failure);
   }
 
-  /** Sends a record without a key. Blocks while the client's buffer is full. */
+  /** Sends a record. Blocks while the client's buffer is full. */
   void send(byte[] value, Completion completion);
 
   /** Waits until all records are complete. */

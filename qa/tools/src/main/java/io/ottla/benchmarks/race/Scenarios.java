@@ -3,6 +3,7 @@ package io.ottla.benchmarks.race;
 import io.ottla.benchmarks.race.FailoverScenario.Fault;
 import io.ottla.benchmarks.race.JobScenario.Kind;
 import io.ottla.benchmarks.race.ProducerLoad.Client;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -23,6 +24,8 @@ final class Scenarios implements Iterable<String> {
   static final String JOBS = "jobs-16";
   static final String MANY_WORKERS = "jobs-256";
   static final String JOB_DELAY = "job-delay";
+  static final String JOB_DELAY_256 = "job-delay-256";
+  static final String JOB_DELAY_2000 = "job-delay-2000";
   static final String FIRST_WRITE = "first-write";
   static final String FIRST_MINUTE_JOBS = "first-minute-jobs";
   static final String CLIENT_FULL_SPEED = "ottla-client";
@@ -73,6 +76,7 @@ final class Scenarios implements Iterable<String> {
     scenarios.put("consume", new ConsumeScenario());
     scenarios.put("share", new ShareGroupScenario());
     addJobScenarios();
+    addWaitingScenarios();
     scenarios.put(FIRST_WRITE, new FirstWriteScenario());
     sets.put(
         "queues",
@@ -92,10 +96,32 @@ final class Scenarios implements Iterable<String> {
     scenarios.put(FIRST_MINUTE_JOBS, new JobScenario(16, Kind.FIRST_MINUTE));
     scenarios.put(JOBS, new JobScenario(16, Kind.WARM));
     scenarios.put(MANY_WORKERS, new JobScenario(256, Kind.WARM));
-    scenarios.put(JOB_DELAY, new JobDelayScenario());
+    scenarios.put(JOB_DELAY, new JobDelayScenario(Receiver.WORKER, 16, true));
+    scenarios.put(JOB_DELAY_256, new JobDelayScenario(Receiver.LIBRARY, 256, true));
+    scenarios.put(JOB_DELAY_2000, new JobDelayScenario(Receiver.LIBRARY, 2_000, true));
     sets.put("jobs", List.of(FIRST_MINUTE_JOBS, JOBS, MANY_WORKERS, JOB_DELAY));
     scenarios.put("ottla-worker-16", new JobScenario(16, Kind.LIBRARY));
     scenarios.put("ottla-worker-256", new JobScenario(256, Kind.LIBRARY));
+  }
+
+  /** Adds the scenarios that show what each kind of waiting client costs Ottla. */
+  private void addWaitingScenarios() {
+    addWaiting("wait-none", Receiver.PUBLISHER, 1);
+    addWaiting("wait-http-workers", Receiver.WORKER, 16);
+    addWaiting("wait-workers", Receiver.LIBRARY, 16);
+    addWaiting("wait-one-node", Receiver.LIBRARY_ON_ONE_NODE, 16);
+    addWaiting("wait-filter", Receiver.LIBRARY_WITH_FILTER, 16);
+    addWaiting("wait-by-key", Receiver.LIBRARY_BY_KEY, 16);
+    addWaiting("wait-workers-2000", Receiver.LIBRARY, 2_000);
+    addWaiting("wait-webhook", Receiver.WEBHOOK, 1);
+    addWaiting("wait-polls", Receiver.LONG_POLL, 16);
+    addWaiting("wait-streams", Receiver.STREAM, 16);
+    addWaiting("wait-fetches", Receiver.KAFKA_CONSUMER, 16);
+  }
+
+  private void addWaiting(String name, Receiver receiver, int count) {
+    scenarios.put(name, new JobDelayScenario(receiver, count, false));
+    sets.computeIfAbsent("waiting", _ -> new ArrayList<>()).add(name);
   }
 
   /**

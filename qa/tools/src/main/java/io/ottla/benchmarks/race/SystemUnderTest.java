@@ -121,7 +121,11 @@ abstract class SystemUnderTest implements AutoCloseable {
 
   ResourceUsage usage() throws IOException {
     checkAlive();
-    return ResourceUsage.read(Arrays.stream(processes).map(Process::toHandle).toList());
+    return ResourceUsage.read(processes());
+  }
+
+  List<ProcessHandle> processes() {
+    return Arrays.stream(processes).map(Process::toHandle).toList();
   }
 
   /** Throws unless every node is running. */
