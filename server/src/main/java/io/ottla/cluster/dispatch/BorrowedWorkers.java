@@ -262,7 +262,8 @@ public final class BorrowedWorkers {
 
       void returnRecalled() {
         for (long worker : recalled) {
-          if (loans.remove(worker) instanceof AckAndTake take) {
+          AckAndTake take = loans.remove(worker);
+          if (take != null) {
             report(worker, take, Optional.empty());
           }
         }

@@ -256,8 +256,8 @@ public final class JobDispatcher {
           pending.add(watch);
         }
       }
-    } else if (ofPartition.get(key.sourceId()) instanceof Watch watch) {
-      pending.add(watch);
+    } else if (ofPartition.containsKey(key.sourceId())) {
+      pending.add(ofPartition.get(key.sourceId()));
     }
   }
 

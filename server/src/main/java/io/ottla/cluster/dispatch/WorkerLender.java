@@ -147,7 +147,8 @@ public final class WorkerLender {
   /** Returns null if there is nothing to send, or the thread of another call will send it. */
   private synchronized @Nullable Call nextCall() {
     RemoteLeader leader = remoteLeader.get().orElse(null);
-    if (session instanceof Session previous && !previous.leader.equals(leader)) {
+    Session previous = session;
+    if (previous != null && !previous.leader.equals(leader)) {
       end(previous);
     }
     Session current = session;
@@ -219,7 +220,8 @@ public final class WorkerLender {
       Objects.requireNonNull(responding.loans.remove(ended.worker())).onReturn(ended.take());
     }
     for (Demand demand : response.demands()) {
-      if (responding.links.get(demand.pool()) instanceof Link link) {
+      Link link = responding.links.get(demand.pool());
+      if (link != null) {
         link.setRemoteDemand(demand.jobs());
       }
     }

@@ -64,7 +64,8 @@ final class WaitingWorkers {
 
   /** Returns whether the queue has a pool that is in contact with a leader. */
   boolean isServed(ServedQueue queue) {
-    return pools.get(Key.of(queue)) instanceof WorkerPool pool && pool.hasLeader();
+    WorkerPool pool = pools.get(Key.of(queue));
+    return pool != null && pool.hasLeader();
   }
 
   /**

@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.append.TakeSource;
 import io.ottla.cluster.dispatch.LendRequest.LendResponse;
 import io.ottla.cluster.dispatch.WorkerPool.Worker;
 import io.ottla.cluster.runtime.TestDeployment;
@@ -158,6 +159,22 @@ class JobDispatchTest {
   }
 
   @Test
+  void manyWorkersOfOneQueueDelayAnotherByOneProposal() {
+    createQueue(1, QueueOrder.NONE);
+    WorkerPool large = localPool();
+    var served = new AtomicInteger();
+    IntStream.range(0, 1000).forEach(_ -> add(large, served::incrementAndGet));
+    createQueue("other", queue.queue().name(), QueueOrder.NONE);
+    var servedEarlier = new CompletableFuture<Integer>();
+    add(localPool(), () -> servedEarlier.complete(served.get()));
+
+    publish(0, 1000);
+
+    assertThat(servedEarlier.join()).isLessThanOrEqualTo(TakeSource.MAX_TAKES);
+    await().until(() -> served.get() == 1000);
+  }
+
+  @Test
   void workersOfADisconnectedNodeGetNoJob() {
     createQueue(1, QueueOrder.NONE);
     var node = new OtherNode();
@@ -275,20 +292,30 @@ class JobDispatchTest {
   private void createQueue(int partitions, QueueOrder order) {
     String name = "q" + IDS.incrementAndGet();
     deployment.createTopic(name, partitions);
+    createQueue(name, name, order);
+  }
+
+  private void createQueue(String name, String topic, QueueOrder order) {
     var settings =
         new QueueSettings(QueueSettings.EARLIEST, 3_600_000, RetryPolicy.DEFAULT, order, false);
     queue =
         value(
             services
                 .queues(Permissions.ALL, Action.OPERATE)
-                .create(Optional.empty(), name, List.of(name), settings, Optional.empty())
+                .create(Optional.empty(), name, List.of(topic), settings, Optional.empty())
                 .then(ServedQueue::awaitReady));
   }
 
   private void publish(int number) {
+    publish(number, 1);
+  }
+
+  private void publish(int number, int count) {
     QueuePartition partition = queue.partitions().get(number);
     var batch = new RecordBatchBuilder(Compression.NONE);
-    batch.append(1, null, null, List.of());
+    for (int i = 0; i < count; i++) {
+      batch.append(1, null, null, List.of());
+    }
     value(
         partition
             .group()
@@ -304,11 +331,15 @@ class JobDispatchTest {
   }
 
   private Worker add(WorkerPool pool) {
+    return add(pool, () -> {});
+  }
+
+  private Worker add(WorkerPool pool, Runnable onDone) {
     int id = IDS.incrementAndGet();
     var take =
         new AckAndTake(
             queue.partitions().getFirst().rules(), id, 1, TakeMode.NEW, false, List.of(), id);
-    return pool.add(take, System.nanoTime() + HangTimeout.DURATION.toNanos(), () -> {});
+    return pool.add(take, System.nanoTime() + HangTimeout.DURATION.toNanos(), onDone);
   }
 
   private static ProposedTake awaitLease(Worker worker) {
