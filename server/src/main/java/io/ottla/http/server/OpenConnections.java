@@ -17,6 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Limits the connections per client address and per owner, and the concurrent requests of HTTP/2
@@ -29,6 +31,8 @@ final class OpenConnections implements AutoCloseable {
   /** The connections and requests over a limit that may be waiting to receive the error. */
   private static final int MAX_REJECTIONS = 64;
 
+  private static final Logger LOG = LoggerFactory.getLogger(OpenConnections.class);
+  private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
   private static final Duration EVICTION_INTERVAL = Duration.ofMillis(250);
 
   private static final Problem OWNER_LIMIT =
@@ -47,14 +51,26 @@ final class OpenConnections implements AutoCloseable {
   private final Semaphore rejections = new Semaphore(MAX_REJECTIONS);
   private final RecurringTask evictionTask;
 
+  /** Confined to the eviction task. */
+  private long nextWarningNanos = System.nanoTime();
+
   private OpenConnections(ConnectionSlots slots, AddressLimit addressLimit) {
     this.slots = slots;
     this.addressQuotas = new AddressQuotas("too_many_connections", "connections", addressLimit);
     this.evictionTask =
         RecurringTask.onDemand(
-            "connection-eviction",
-            EVICTION_INTERVAL,
-            () -> RecurringTask.repeatIf(slots.evictExcess()));
+            "connection-eviction", EVICTION_INTERVAL, () -> RecurringTask.repeatIf(evictExcess()));
+  }
+
+  private boolean evictExcess() {
+    if (slots.isScarce() && System.nanoTime() - nextWarningNanos >= 0) {
+      nextWarningNanos = System.nanoTime() + WARNING_INTERVAL.toNanos();
+      LOG.warn(
+          "HTTP connections are near their limit, so unused and anonymous ones may be closed; raise"
+              + " the memory setting: open={}",
+          slots.count());
+    }
+    return slots.evictExcess();
   }
 
   /** Creates an empty registry, and starts the thread that evicts connections without an owner. */

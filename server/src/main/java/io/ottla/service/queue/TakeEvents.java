@@ -342,7 +342,7 @@ public final class TakeEvents {
       }
       while (needsEvents() && !cancelled.isDone() && refreshQueue()) {
         boolean hasTaken =
-            bucketError == null && deadlineNanos - System.nanoTime() > 0
+            (bucketError == null && deadlineNanos - System.nanoTime() > 0)
                 ? awaitTake()
                 : takeFromAny(queue, TakeMode.NEW);
         // A take yields no events if another worker was first or the log has a gap. In that case,

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpServer;
 import io.ottla.cluster.api.DataGroup;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
@@ -76,7 +77,8 @@ class IdleWorkersTest {
 
   @Test
   void webhookNeedsNoProposalForItsTake() throws IOException {
-    HttpServer endpoint = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpServer endpoint =
+        HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     endpoint.createContext("/", exchange -> exchange.sendResponseHeaders(204, -1));
     endpoint.start();
     try {
