@@ -7,6 +7,7 @@ import io.ottla.state.group.classic.KafkaGroupReply.MemberMetadata;
 import io.ottla.state.group.model.TopicLists;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /** The members of a classic group, keyed by member id and in join order. Not thread-safe. */
 final class ClassicMembers {
   private final Map<String, ClassicMember> byId = new LinkedHashMap<>();
+
+  /** The static members. One LeaveGroup request can look up tens of thousands of instance ids. */
+  private final Map<String, ClassicMember> byInstanceId = new HashMap<>();
 
   Collection<ClassicMember> all() {
     return Collections.unmodifiableCollection(byId.values());
@@ -52,17 +56,17 @@ final class ClassicMembers {
 
   /** Returns the static member that currently holds the instance id. */
   Optional<ClassicMember> findByInstanceId(String instanceId) {
-    return byId.values().stream()
-        .filter(member -> member.instanceId().filter(instanceId::equals).isPresent())
-        .findFirst();
+    return Optional.ofNullable(byInstanceId.get(instanceId));
   }
 
   void add(ClassicMember member) {
     byId.put(member.id(), member);
+    member.instanceId().ifPresent(instanceId -> byInstanceId.put(instanceId, member));
   }
 
   /** Removes and returns a member, or returns null if there is none. */
   @Nullable ClassicMember remove(String id) {
+    find(id).flatMap(ClassicMember::instanceId).ifPresent(byInstanceId::remove);
     return byId.remove(id);
   }
 
