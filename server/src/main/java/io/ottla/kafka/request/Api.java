@@ -6,27 +6,14 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * The definition of a supported Kafka API: its versions, request size limit and handler. Immutable.
+ * The definition of a supported Kafka API: its versions and handler. Immutable.
  *
  * @param <T> the generated request class, which must match {@code key}
  * @param minVersion the lowest supported version, inclusive
  * @param maxVersion the highest supported version, inclusive
- * @param maxFrameBytes the maximum request size
  */
 public record Api<T extends ApiMessage>(
-    ApiKeys key, short minVersion, short maxVersion, int maxFrameBytes, Handler<T> handler) {
-  /** Size limit in bytes for requests that change state, without records or group metadata. */
-  public static final int SMALL_REQUEST_BYTES = 1 << 20;
-
-  /** Size limit in bytes for requests with group metadata or many topics. */
-  public static final int MEDIUM_REQUEST_BYTES = 4 << 20;
-
-  /**
-   * Size limit in bytes for requests that have records, or only read. It is Kafka's default {@code
-   * socket.request.max.bytes}. Except for Produce, a request must also fit into the request pool.
-   */
-  public static final int LARGE_REQUEST_BYTES = 100 << 20;
-
+    ApiKeys key, short minVersion, short maxVersion, Handler<T> handler) {
   private static final int MAX_CONCURRENT_LISTINGS = 4;
   private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(30);
 
@@ -42,14 +29,13 @@ public record Api<T extends ApiMessage>(
 
   /** Defines an API. */
   public static <T extends ApiMessage> Api<T> of(
-      ApiKeys key, int minVersion, int maxVersion, int maxFrameBytes, Handler<T> handler) {
-    return new Api<>(key, (short) minVersion, (short) maxVersion, maxFrameBytes, handler);
+      ApiKeys key, int minVersion, int maxVersion, Handler<T> handler) {
+    return new Api<>(key, (short) minVersion, (short) maxVersion, handler);
   }
 
   /**
-   * Defines a read-only API with the {@link #LARGE_REQUEST_BYTES} size limit. A paused or
-   * partitioned leader could return stale data, so leadership is confirmed before the handler runs.
-   * If that fails, the connection is closed.
+   * Defines a read-only API. A paused or partitioned leader could return stale data, so leadership
+   * is confirmed before the handler runs. If that fails, the connection is closed.
    */
   public static <T extends ApiMessage> Api<T> ofRead(
       ApiKeys key, int minVersion, int maxVersion, Handler<T> handler) {
@@ -57,7 +43,6 @@ public record Api<T extends ApiMessage>(
         key,
         minVersion,
         maxVersion,
-        LARGE_REQUEST_BYTES,
         call ->
             call.broker().cluster().confirmLeaders(Duration.ZERO)
                 ? handler.handle(call)

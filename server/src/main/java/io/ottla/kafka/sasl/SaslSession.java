@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * reader thread.
  */
 public final class SaslSession {
+  /** Exceeds every valid token. A mechanism parses a message without reserving memory. */
+  private static final int MAX_SASL_BYTES = 64 * 1024;
+
   private final AuthenticatorChain authenticators;
   private final InetAddress clientAddress;
   private @Nullable Mechanism mechanism;
@@ -91,7 +94,11 @@ public final class SaslSession {
           .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
           .setErrorMessage("SaslHandshake must be sent before SaslAuthenticate.");
     }
-    return switch (mechanism.evaluate(request.authBytes())) {
+    SaslStep step =
+        request.authBytes().length > MAX_SASL_BYTES
+            ? new SaslStep.Failed("The SASL message exceeds " + MAX_SASL_BYTES + " bytes.")
+            : mechanism.evaluate(request.authBytes());
+    return switch (step) {
       case SaslStep.Challenge(byte[] response) ->
           new SaslAuthenticateResponseData().setAuthBytes(response);
       case SaslStep.Authenticated(Principal authenticated, byte[] response) -> {

@@ -34,20 +34,10 @@ public final class ApiTable {
   /** Returns a table of the given APIs, plus ApiVersions and the SASL APIs. */
   public static ApiTable of(Collection<Api<?>> apis) {
     List<Api<?>> allApis = new ArrayList<>(apis);
-    allApis.add(
-        Api.of(
-            ApiKeys.SASL_HANDSHAKE, 0, 1, Api.SMALL_REQUEST_BYTES, ApiTable::handledByConnection));
-    allApis.add(
-        Api.of(
-            ApiKeys.SASL_AUTHENTICATE,
-            0,
-            2,
-            Api.SMALL_REQUEST_BYTES,
-            ApiTable::handledByConnection));
+    allApis.add(Api.of(ApiKeys.SASL_HANDSHAKE, 0, 1, ApiTable::handledByConnection));
+    allApis.add(Api.of(ApiKeys.SASL_AUTHENTICATE, 0, 2, ApiTable::handledByConnection));
     ApiVersions versions = new ApiVersions(List.copyOf(allApis));
-    allApis.add(
-        Api.of(
-            ApiKeys.API_VERSIONS, 0, ApiVersions.MAX_VERSION, Api.SMALL_REQUEST_BYTES, versions));
+    allApis.add(Api.of(ApiKeys.API_VERSIONS, 0, ApiVersions.MAX_VERSION, versions));
     allApis.forEach(api -> ApiPermission.of(api.key())); // fail at startup if one is undefined
     return new ApiTable(
         allApis.stream()
@@ -78,12 +68,6 @@ public final class ApiTable {
   /** Returns the API with the given key, or null if it is not supported. */
   @Nullable Api<?> find(short key) {
     return byKey.get(key);
-  }
-
-  /** Returns the maximum request size for an API key, or 0 if the API is not supported. */
-  int maxFrameBytes(short key) {
-    Api<?> api = byKey.get(key);
-    return api == null ? 0 : api.maxFrameBytes();
   }
 
   /** Returns all APIs, in no particular order. */

@@ -36,8 +36,11 @@ import org.jspecify.annotations.Nullable;
  * whether the credentials are still valid.
  */
 final class ConnectionAuthenticator {
-  /** Maximum request size before authentication. */
-  private static final int MAX_UNAUTHENTICATED_BYTES = 64 * 1024;
+  /** Kafka's default {@code socket.request.max.bytes}. */
+  private static final int MAX_REQUEST_BYTES = 100 << 20;
+
+  /** Kafka's default {@code sasl.server.max.receive.size}. */
+  private static final int MAX_UNAUTHENTICATED_BYTES = 512 << 10;
 
   private static final Set<ApiKeys> UNAUTHENTICATED_APIS =
       Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
@@ -124,9 +127,9 @@ final class ConnectionAuthenticator {
     return current == null || current.isStillValid().getAsBoolean();
   }
 
-  /** Returns the API's request size limit, capped if the client is not yet authenticated. */
-  int maxRequestBytes(int apiLimitBytes) {
-    return isAuthenticated() ? apiLimitBytes : Math.min(apiLimitBytes, MAX_UNAUTHENTICATED_BYTES);
+  /** Returns the size limit of a request, which must also fit into its owner's memory. */
+  int maxRequestBytes() {
+    return isAuthenticated() ? MAX_REQUEST_BYTES : MAX_UNAUTHENTICATED_BYTES;
   }
 
   /** Returns whether the API may be called in the current authentication state. */

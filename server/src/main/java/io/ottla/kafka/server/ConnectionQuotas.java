@@ -48,7 +48,9 @@ final class ConnectionQuotas implements AutoCloseable {
           Errors.INVALID_PARTITIONS,
           Errors.INVALID_REGULAR_EXPRESSION,
           Errors.INVALID_REQUEST,
-          Errors.MESSAGE_TOO_LARGE);
+          Errors.MESSAGE_TOO_LARGE,
+          Errors.SASL_AUTHENTICATION_FAILED,
+          Errors.SHARE_SESSION_LIMIT_REACHED);
 
   /** The unauthenticated connections above which a subnet's further ones do not wait for a slot. */
   private static final int MAX_UNAUTHENTICATED_TO_WAIT = 8;

@@ -199,17 +199,17 @@ final class KafkaConnection implements EvictableClient {
   private @Nullable RequestFrame readFrame() throws IOException {
     resources.assignTo(authenticator.claimant());
     return frameReader.next(
-        key -> authenticator.maxRequestBytes(context.apis().maxFrameBytes(key)));
+        key -> context.apis().find(key) == null ? 0 : authenticator.maxRequestBytes());
   }
 
   /** Runs the SASL exchange of a Kafka 0.10 client, whose tokens have no request header. */
   private void authenticateRawSasl() throws IOException, InterruptedException {
     while (authenticator.isSaslInProgress()) {
-      try (RequestFrame message =
-          frameReader.nextSaslToken(authenticator.maxRequestBytes(Short.MAX_VALUE))) {
+      try (RequestFrame message = frameReader.nextSaslToken(authenticator.maxRequestBytes())) {
         if (message == null) {
           throw new EOFException("client disconnected during authentication");
         }
+        message.budget().reserve(message.sizeBytes());
         byte[] bytes = new byte[message.bytes().remaining()];
         message.bytes().get(bytes);
         ResponseBuffer.ofSaslToken(authenticator.handleRawSaslToken(bytes), message.budget())

@@ -18,9 +18,6 @@ import java.util.function.LongSupplier;
  * <p>Methods that reserve may block, and throw {@link BudgetExceededException}.
  */
 public final class RequestBudget implements AutoCloseable {
-  /** The most elements in all arrays of a request. */
-  public static final int MAX_REQUEST_ELEMENTS = 100_000;
-
   /**
    * Estimated heap size of an element of a request, together with the objects that its handler and
    * its response need for it.
@@ -150,16 +147,16 @@ public final class RequestBudget implements AutoCloseable {
 
   private BudgetExceededException lacksMemory(long bytes) {
     return new BudgetExceededException(
-        "not enough memory for a request that needs " + (usedBytes + bytes) + " bytes");
+        "not enough memory for a request that needs "
+            + (usedBytes + bytes)
+            + " bytes; all requests of its owner share "
+            + limitBytes()
+            + ", which --memory raises");
   }
 
-  /** Reserves memory for elements of the request, up to {@link #MAX_REQUEST_ELEMENTS}. */
+  /** Reserves memory for elements of the request. */
   void reserveRequestElements(int count) {
     requestElements += count;
-    if (requestElements > MAX_REQUEST_ELEMENTS) {
-      throw new BudgetExceededException(
-          "the request has more than " + MAX_REQUEST_ELEMENTS + " elements");
-    }
     reserve((long) count * REQUEST_ELEMENT_BYTES);
   }
 

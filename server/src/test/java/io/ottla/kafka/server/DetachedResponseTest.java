@@ -20,9 +20,7 @@ class DetachedResponseTest {
   @AutoClose
   private final KafkaServerFixture fixture =
       new KafkaServerFixture(
-          List.of(
-              Api.<HeartbeatRequestData>of(
-                  ApiKeys.HEARTBEAT, 0, 4, Api.SMALL_REQUEST_BYTES, this::detach)));
+          List.of(Api.<HeartbeatRequestData>of(ApiKeys.HEARTBEAT, 0, 4, this::detach)));
 
   @Test
   void aRequestHoldsNoMemoryWhileItWaits() {

@@ -44,7 +44,7 @@ public final class KafkaAttacks {
    */
   private static final int MAX_ATTACK_BYTES = 5 << 20;
 
-  private static final int UNAUTHENTICATED_BYTES = 64 * 1024;
+  private static final int UNAUTHENTICATED_BYTES = 512 * 1024;
   private static final int PIPELINED_REQUESTS = 100;
 
   private static final List<ApiKeys> UNAUTHENTICATED_APIS =
@@ -275,8 +275,7 @@ public final class KafkaAttacks {
       var _ = socket.call(1, samples(key, SHARE_GROUP, -1).joinShareGroup());
       var _ = socket.call(1, samples(key, SHARE_GROUP, -1).joinShareGroup().setMemberEpoch(-1));
       ApiCase sample = sample(key, ((InitProducerIdResponseData) producer).producerId());
-      int maxBytes = Math.min(apiOf(key).maxFrameBytes(), MAX_ATTACK_BYTES);
-      var requests = new HostileRequests(sample, topicId, maxBytes);
+      var requests = new HostileRequests(sample, topicId, MAX_ATTACK_BYTES);
       if (key == ApiKeys.PRODUCE) {
         var records = KafkaResourcesTest.publish(TOPIC, 900_000);
         var partitions = records.topicData().iterator().next();

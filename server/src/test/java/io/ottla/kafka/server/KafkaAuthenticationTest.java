@@ -136,7 +136,6 @@ class KafkaAuthenticationTest {
         ApiKeys.METADATA,
         0,
         12,
-        Api.SMALL_REQUEST_BYTES,
         call -> {
           var response = new MetadataResponseData().setClusterId(CLUSTER_ID).setControllerId(1);
           response
@@ -155,7 +154,6 @@ class KafkaAuthenticationTest {
         ApiKeys.DESCRIBE_CLUSTER,
         0,
         1,
-        Api.SMALL_REQUEST_BYTES,
         call -> {
           principalNames.add(call.client().principal().name());
           return new Response.Ready(

@@ -131,7 +131,6 @@ class KafkaConnectionTest {
             ApiKeys.PRODUCE,
             3,
             9,
-            Api.LARGE_REQUEST_BYTES,
             _ -> {
               allStarted.countDown();
               return new Response.Pending(
@@ -160,7 +159,6 @@ class KafkaConnectionTest {
             ApiKeys.PRODUCE,
             3,
             9,
-            Api.LARGE_REQUEST_BYTES,
             _ ->
                 new Response.Pending(
                     () -> {
@@ -172,7 +170,6 @@ class KafkaConnectionTest {
             ApiKeys.HEARTBEAT,
             0,
             4,
-            Api.SMALL_REQUEST_BYTES,
             _ -> {
               events.add("heartbeat");
               return new Response.Ready(new HeartbeatResponse(new HeartbeatResponseData()));
@@ -197,7 +194,6 @@ class KafkaConnectionTest {
             ApiKeys.PRODUCE,
             3,
             9,
-            Api.LARGE_REQUEST_BYTES,
             call ->
                 new Response.Pending(
                     () ->
@@ -217,8 +213,7 @@ class KafkaConnectionTest {
         () -> {
           throw new OutOfMemoryError("injected error");
         };
-    Api<?> produce =
-        Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE_REQUEST_BYTES, _ -> new Response.Pending(failing));
+    Api<?> produce = Api.of(ApiKeys.PRODUCE, 3, 9, _ -> new Response.Pending(failing));
     try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
       assertThat(fixture.exchange(produceRequest((short) 1, 1))).isEmpty();
       assertThat(fixture.memory.reservedBytes()).isZero();

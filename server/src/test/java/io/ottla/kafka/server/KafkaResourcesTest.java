@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -25,6 +26,7 @@ import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestPartition;
 import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData.AlterShareGroupOffsetsRequestTopic;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerProtocolAssignment;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -47,6 +49,7 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
@@ -181,11 +184,48 @@ class KafkaResourcesTest {
   }
 
   @Test
-  void requestWithTooManyElementsIsRefusedWhateverThePool() throws IOException {
-    listen(1 << 30, 100);
-    OffsetFetchRequestData request = fetchRepeatedly(100_000).setGroupId("without-offsets");
+  void onlyThePoolLimitsTheElementsOfARequest() throws IOException {
+    listen(128 << 20, 100);
+    assertThat(isAnswered(5, fetchRepeatedly(100_001))).isTrue();
+    assertThat(isAnswered(5, fetchRepeatedly(300_000))).isFalse();
+  }
 
-    assertThat(isAnswered(5, request)).isFalse();
+  @Test
+  void largeRequestsThatWriteGetTheErrorsOfTheirHandlers() throws IOException {
+    listen(64 << 20, 100);
+    KafkaSocket socket = connect().logIn("hog");
+    var join =
+        new JoinGroupRequestData()
+            .setGroupId("large")
+            .setProtocolType("connect")
+            .setSessionTimeoutMs(10_000);
+    join.protocols()
+        .add(new JoinGroupRequestProtocol().setName("p").setMetadata(new byte[5 << 20]));
+    var heartbeat =
+        new ConsumerGroupHeartbeatRequestData()
+            .setGroupId("large")
+            .setMemberId("m")
+            .setRebalanceTimeoutMs(10_000)
+            .setTopicPartitions(List.of())
+            .setSubscribedTopicNames(
+                IntStream.range(0, 20_000).mapToObj(i -> i + "t".repeat(240)).toList());
+
+    assertThat(socket.call(3, join).errorCounts()).containsOnlyKeys(Errors.GROUP_MAX_SIZE_REACHED);
+    assertThat(socket.call(1, heartbeat).errorCounts())
+        .containsOnlyKeys(Errors.GROUP_MAX_SIZE_REACHED);
+  }
+
+  @Test
+  void saslMessageWithinKafkasLimitGetsAnError() throws IOException {
+    listen(8 << 20, 100);
+    KafkaSocket socket = connect();
+    socket.call(1, new SaslHandshakeRequestData().setMechanism("OAUTHBEARER"));
+    var request = new SaslAuthenticateRequestData().setAuthBytes(new byte[500_000]);
+
+    var response = (SaslAuthenticateResponseData) socket.call(2, request).data();
+
+    assertThat(response.errorMessage()).isEqualTo("The SASL message exceeds 65536 bytes.");
+    assertThat(connect().tryCall(2, request.setAuthBytes(new byte[512 << 10]))).isEmpty();
   }
 
   /** With Kafka's own collection, this takes hours. */

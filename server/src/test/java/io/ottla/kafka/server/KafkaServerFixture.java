@@ -77,7 +77,7 @@ final class KafkaServerFixture implements AutoCloseable {
           return new Response.Ready(
               AbstractResponse.parseResponse(api.key(), bytes, call.version()));
         };
-    return Api.of(api.key(), api.minVersion(), api.maxVersion(), api.maxFrameBytes(), handler);
+    return Api.of(api.key(), api.minVersion(), api.maxVersion(), handler);
   }
 
   KafkaServer server() {

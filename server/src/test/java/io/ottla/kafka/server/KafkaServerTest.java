@@ -68,8 +68,7 @@ class KafkaServerTest {
           recordsAvailable.await();
           return new Response.Ready(FetchResponse.of(new FetchResponseData()));
         };
-    Api<?> fetch =
-        Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL_REQUEST_BYTES, _ -> new Response.Pending(deferred));
+    Api<?> fetch = Api.of(ApiKeys.FETCH, 4, 12, _ -> new Response.Pending(deferred));
     byte[] request = messages.request(ApiKeys.FETCH, (short) 12, 1);
     var timeouts = new KafkaServer.Timeouts(Duration.ofSeconds(3), LONG_TIMEOUT, LONG_TIMEOUT);
     try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(fetch), timeouts);
@@ -104,7 +103,6 @@ class KafkaServerTest {
             ApiKeys.FETCH,
             4,
             12,
-            Api.SMALL_REQUEST_BYTES,
             _ -> {
               var partition = new FetchResponseData.PartitionData();
               Records.put(ByteBuffer.allocateDirect(LARGE_BYTES), partition);
@@ -137,7 +135,6 @@ class KafkaServerTest {
             ApiKeys.FETCH,
             4,
             12,
-            Api.SMALL_REQUEST_BYTES,
             _ -> {
               var topic = new FetchResponseData.FetchableTopicResponse().setTopic("t");
               for (int i = 0; i < 3; i++) {
@@ -208,8 +205,7 @@ class KafkaServerTest {
               return new Response.Ready(new ProduceResponse(new ProduceResponseData()));
             },
             released::countDown);
-    Api<?> produce =
-        Api.<ProduceRequestData>of(ApiKeys.PRODUCE, 3, 9, Api.LARGE_REQUEST_BYTES, _ -> pending);
+    Api<?> produce = Api.<ProduceRequestData>of(ApiKeys.PRODUCE, 3, 9, _ -> pending);
     try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
       KafkaListener listener = fixture.listen();
       try (Socket client = connect(listener)) {

@@ -56,7 +56,6 @@ class LimitWarningsTest {
             ApiKeys.HEARTBEAT,
             0,
             4,
-            Api.SMALL_REQUEST_BYTES,
             call ->
                 new Response.Ready(
                     new HeartbeatResponse(
@@ -68,6 +67,7 @@ class LimitWarningsTest {
               Errors.GROUP_MAX_SIZE_REACHED,
               Errors.REBALANCE_IN_PROGRESS,
               Errors.GROUP_MAX_SIZE_REACHED,
+              Errors.SHARE_SESSION_LIMIT_REACHED,
               Errors.INVALID_GROUP_ID)) {
         byte[] request =
             KafkaSocket.frame(4, new HeartbeatRequestData().setGenerationId(error.code()));
@@ -79,6 +79,8 @@ class LimitWarningsTest {
         .filteredOn(line -> line.contains("192.0.2.77"))
         .containsExactly(
             "rejected Kafka request: client=192.0.2.77 api=Heartbeat error=GROUP_MAX_SIZE_REACHED",
+            "rejected Kafka request: client=192.0.2.77 api=Heartbeat"
+                + " error=SHARE_SESSION_LIMIT_REACHED",
             "rejected Kafka request: client=192.0.2.77 api=Heartbeat error=INVALID_GROUP_ID");
   }
 

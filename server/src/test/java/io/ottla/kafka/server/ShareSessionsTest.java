@@ -200,6 +200,28 @@ class ShareSessionsTest {
     }
   }
 
+  @Test
+  void sessionEndsWithAnErrorAtTenThousandPartitionsMoreThanItsQueueHas() throws IOException {
+    int limit = queue.partitions().size() + 10_000;
+    ShareFetchRequestData request = request("m", new FetchPartition());
+    for (int i = 1; i < limit; i++) {
+      request
+          .topics()
+          .iterator()
+          .next()
+          .partitions()
+          .add(new FetchPartition().setPartitionIndex(i));
+    }
+
+    try (var socket = new KafkaSocket(port)) {
+      assertThat(((ShareFetchResponse) socket.call(2, request)).error()).isEqualTo(Errors.NONE);
+      assertThat(continueSession(socket, "m", 1, 0)).isEqualTo(Errors.NONE);
+      assertThat(continueSession(socket, "m", 2, limit))
+          .isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED);
+      assertThat(continueSession(socket, "m", 3, 0)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
+    }
+  }
+
   /** Adds a partition to a session, and acquires its record if that is available. */
   private Errors continueSession(KafkaSocket socket, String member, int epoch, int partition)
       throws IOException {

@@ -87,8 +87,7 @@ class ProduceReaderTest {
 
   @Test
   void requestWithTooManyPartitionsIsRejectedBeforeItsFirstPart() {
-    var partitions =
-        Collections.nCopies(RequestBudget.MAX_REQUEST_ELEMENTS, new PartitionProduceData());
+    var partitions = Collections.nCopies(100_000, new PartitionProduceData());
     var request = new ProduceRequestData();
     request.topicData().add(new TopicProduceData().setPartitionData(partitions));
     ProduceReader reader = reader(serialize(request, (short) 9), new MemoryPool(1 << 20));
@@ -135,7 +134,10 @@ class ProduceReaderTest {
         };
     return new ProduceReader(
         new FrameInput(ByteBuffer.allocate(0), bytes.remaining(), source),
-        RequestBudget.unbounded(),
+        new RequestBudget(
+            new MemoryPool(1),
+            new MemoryPool(32 << 20).shareOf(Claimant.UNRESTRICTED),
+            System::nanoTime),
         () ->
             new RequestBudget(
                 new MemoryPool(1), pool.shareOf(Claimant.UNRESTRICTED), nanoTime::get),

@@ -30,25 +30,15 @@ public final class ClusterApis {
     return List.of(
         Api.ofRead(ApiKeys.METADATA, 0, 13, new Metadata(autoCreation)),
         Api.ofRead(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, new DescribeTopicPartitions()),
-        Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, Api.SMALL_REQUEST_BYTES, new DescribeCluster()),
+        Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, new DescribeCluster()),
         Api.ofRead(ApiKeys.DESCRIBE_QUORUM, 0, 2, new DescribeQuorum()),
         Api.ofListing(ApiKeys.ELECT_LEADERS, 0, 2, new ElectLeaders()),
-        Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL_REQUEST_BYTES, new FindCoordinator()),
-        Api.of(
-            ApiKeys.LIST_PARTITION_REASSIGNMENTS,
-            0,
-            0,
-            Api.SMALL_REQUEST_BYTES,
-            _ -> noReassignments()),
-        Api.of(
-            ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
-            0,
-            1,
-            Api.SMALL_REQUEST_BYTES,
-            new AlterPartitionReassignments()),
-        Api.of(ApiKeys.DESCRIBE_ACLS, 1, 3, Api.SMALL_REQUEST_BYTES, Acls::describe),
-        Api.of(ApiKeys.CREATE_ACLS, 1, 3, Api.SMALL_REQUEST_BYTES, Acls::create),
-        Api.of(ApiKeys.DELETE_ACLS, 1, 3, Api.SMALL_REQUEST_BYTES, Acls::delete));
+        Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, new FindCoordinator()),
+        Api.of(ApiKeys.LIST_PARTITION_REASSIGNMENTS, 0, 0, _ -> noReassignments()),
+        Api.of(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, 0, 1, new AlterPartitionReassignments()),
+        Api.of(ApiKeys.DESCRIBE_ACLS, 1, 3, Acls::describe),
+        Api.of(ApiKeys.CREATE_ACLS, 1, 3, Acls::create),
+        Api.of(ApiKeys.DELETE_ACLS, 1, 3, Acls::delete));
   }
 
   /** Reports no ongoing reassignments, because a partition's replica set never changes. */

@@ -39,12 +39,11 @@ public final class UserApis {
 
   /** Returns the API definitions. */
   public static List<Api<?>> all() {
-    int maxBytes = Api.SMALL_REQUEST_BYTES;
     return List.of(
-        Api.of(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, maxBytes, _ -> noQuotas()),
-        Api.of(ApiKeys.ALTER_CLIENT_QUOTAS, 0, 1, maxBytes, UserApis::alterQuotas),
-        Api.of(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, 0, maxBytes, UserApis::describeUsers),
-        Api.of(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, 0, 0, maxBytes, UserApis::alterUsers));
+        Api.of(ApiKeys.DESCRIBE_CLIENT_QUOTAS, 0, 1, _ -> noQuotas()),
+        Api.of(ApiKeys.ALTER_CLIENT_QUOTAS, 0, 1, UserApis::alterQuotas),
+        Api.of(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, 0, 0, UserApis::describeUsers),
+        Api.of(ApiKeys.ALTER_USER_SCRAM_CREDENTIALS, 0, 0, UserApis::alterUsers));
   }
 
   private static Response noQuotas() {

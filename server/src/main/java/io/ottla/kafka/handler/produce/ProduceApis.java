@@ -11,7 +11,7 @@ public final class ProduceApis {
   /** Returns the API definitions. */
   public static List<Api<?>> all() {
     return List.of(
-        Api.of(ApiKeys.PRODUCE, 3, 13, Api.LARGE_REQUEST_BYTES, new Produce()),
-        Api.of(ApiKeys.INIT_PRODUCER_ID, 0, 5, Api.SMALL_REQUEST_BYTES, new InitProducerId()));
+        Api.of(ApiKeys.PRODUCE, 3, 13, new Produce()),
+        Api.of(ApiKeys.INIT_PRODUCER_ID, 0, 5, new InitProducerId()));
   }
 }

@@ -63,6 +63,9 @@ final class ShareFetch {
   /** Slows a client's retries while the bucket is unavailable, because each writes two entries. */
   private static final long BUCKET_BACKOFF_MS = 500;
 
+  /** How many more partitions than its queue a session may have. Each fetch reports them all. */
+  private static final int MAX_EXCESS_PARTITIONS = 10_000;
+
   /** Acknowledgement types, indexed by their Kafka protocol code. Code 0 denotes a gap. */
   private static final List<AckType> ACK_TYPES =
       List.of(AckType.SKIP, AckType.ACCEPT, AckType.RELEASE, AckType.REJECT, AckType.RENEW);
@@ -184,8 +187,12 @@ final class ShareFetch {
         forgotten.add(new PartitionId(toJavaUuid(topic.topicId()), partition));
       }
     }
-    if (session != null) {
+    if (queue != null && session != null) {
       subscribed = session.update(call.client().sessions(), added, forgotten);
+      if (subscribed.size() > queue.partitions().size() + MAX_EXCESS_PARTITIONS) {
+        error = Errors.SHARE_SESSION_LIMIT_REACHED;
+        endSession();
+      }
     }
   }
 
@@ -247,6 +254,7 @@ final class ShareFetch {
       acksByKey.put(partition.key(), acks.getOrDefault(partition.id(), List.of()));
       unavailable.remove(partition.id());
     }
+    call.budget().reserveElements(unavailable.size());
     unavailable.forEach(id -> responseFor(id).setErrorCode(unavailableError(id).code()));
     acks.keySet()
         .forEach(id -> responseFor(id).setAcknowledgeErrorCode(unavailableError(id).code()));
@@ -280,8 +288,7 @@ final class ShareFetch {
     if (result.events().isEmpty() || !session.releaseEventsIfEnded()) {
       putOutcome(result, localQueue, wait);
     }
-    if (epoch == ShareSession.FINAL_EPOCH
-        || subscribed.size() > ServedQueue.MAX_EVENTS_PER_REQUEST) {
+    if (epoch == ShareSession.FINAL_EPOCH) {
       endSession();
     }
   }

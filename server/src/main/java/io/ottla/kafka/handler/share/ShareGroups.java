@@ -73,20 +73,13 @@ public final class ShareGroups {
     Handler<ShareAcknowledgeRequestData> acknowledge =
         call -> ShareFetch.acknowledge(call, sessions);
     return List.of(
-        Api.of(
-            ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL_REQUEST_BYTES, ShareGroups::heartbeat),
+        Api.of(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, ShareGroups::heartbeat),
         Api.ofListing(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, ShareGroups::describe),
-        Api.of(ApiKeys.SHARE_FETCH, 1, 2, Api.SMALL_REQUEST_BYTES, fetch),
-        Api.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, Api.SMALL_REQUEST_BYTES, acknowledge),
+        Api.of(ApiKeys.SHARE_FETCH, 1, 2, fetch),
+        Api.of(ApiKeys.SHARE_ACKNOWLEDGE, 1, 2, acknowledge),
         Api.ofListing(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, 0, 1, ShareOffsets::describe),
-        Api.of(
-            ApiKeys.ALTER_SHARE_GROUP_OFFSETS, 0, 0, Api.SMALL_REQUEST_BYTES, ShareOffsets::alter),
-        Api.of(
-            ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
-            0,
-            0,
-            Api.SMALL_REQUEST_BYTES,
-            ShareOffsets::delete));
+        Api.of(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, 0, 0, ShareOffsets::alter),
+        Api.of(ApiKeys.DELETE_SHARE_GROUP_OFFSETS, 0, 0, ShareOffsets::delete));
   }
 
   static ServiceResult<ServedQueue> findQueue(Call<?> call, String group, Action action) {

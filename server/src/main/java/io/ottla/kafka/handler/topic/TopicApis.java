@@ -15,24 +15,14 @@ public final class TopicApis {
    */
   public static List<Api<?>> all(boolean autoCreateTopics) {
     return List.of(
-        Api.of(ApiKeys.CREATE_TOPICS, 2, 7, Api.MEDIUM_REQUEST_BYTES, new CreateTopics()),
-        Api.of(ApiKeys.DELETE_TOPICS, 1, 6, Api.SMALL_REQUEST_BYTES, new DeleteTopics()),
-        Api.of(ApiKeys.CREATE_PARTITIONS, 0, 3, Api.SMALL_REQUEST_BYTES, new CreatePartitions()),
+        Api.of(ApiKeys.CREATE_TOPICS, 2, 7, new CreateTopics()),
+        Api.of(ApiKeys.DELETE_TOPICS, 1, 6, new DeleteTopics()),
+        Api.of(ApiKeys.CREATE_PARTITIONS, 0, 3, new CreatePartitions()),
         Api.ofListing(ApiKeys.DESCRIBE_CONFIGS, 1, 4, new DescribeConfigs(autoCreateTopics)),
         Api.ofListing(ApiKeys.LIST_CONFIG_RESOURCES, 0, 1, new ListConfigResources()),
-        Api.of(ApiKeys.ALTER_CONFIGS, 0, 2, Api.SMALL_REQUEST_BYTES, new AlterConfigs()),
-        Api.of(
-            ApiKeys.INCREMENTAL_ALTER_CONFIGS,
-            0,
-            1,
-            Api.SMALL_REQUEST_BYTES,
-            new IncrementalAlterConfigs()),
-        Api.of(ApiKeys.DELETE_RECORDS, 0, 2, Api.SMALL_REQUEST_BYTES, new DeleteRecords()),
-        Api.of(
-            ApiKeys.DESCRIBE_LOG_DIRS,
-            1,
-            4,
-            Api.SMALL_REQUEST_BYTES,
-            Api.withPermits(new DescribeLogDirs())));
+        Api.of(ApiKeys.ALTER_CONFIGS, 0, 2, new AlterConfigs()),
+        Api.of(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, new IncrementalAlterConfigs()),
+        Api.of(ApiKeys.DELETE_RECORDS, 0, 2, new DeleteRecords()),
+        Api.of(ApiKeys.DESCRIBE_LOG_DIRS, 1, 4, Api.withPermits(new DescribeLogDirs())));
   }
 }

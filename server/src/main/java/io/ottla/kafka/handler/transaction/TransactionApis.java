@@ -47,15 +47,9 @@ public final class TransactionApis {
   /** Returns the API definitions. */
   public static List<Api<?>> all() {
     return List.of(
-        Api.of(
-            ApiKeys.ADD_PARTITIONS_TO_TXN,
-            0,
-            3,
-            Api.SMALL_REQUEST_BYTES,
-            TransactionApis::addPartitions),
-        Api.of(
-            ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, Api.SMALL_REQUEST_BYTES, TransactionApis::addOffsets),
-        Api.of(ApiKeys.END_TXN, 0, 5, Api.SMALL_REQUEST_BYTES, TransactionApis::endTxn),
+        Api.of(ApiKeys.ADD_PARTITIONS_TO_TXN, 0, 3, TransactionApis::addPartitions),
+        Api.of(ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, TransactionApis::addOffsets),
+        Api.of(ApiKeys.END_TXN, 0, 5, TransactionApis::endTxn),
         Api.ofListing(ApiKeys.LIST_TRANSACTIONS, 0, 2, TransactionLists::list),
         Api.ofListing(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, TransactionLists::describe));
   }
