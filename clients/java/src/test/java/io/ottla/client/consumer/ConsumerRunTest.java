@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -28,14 +29,12 @@ class ConsumerRunTest {
   private static final String HEARTBEAT = "POST /consumer/1/heartbeat";
 
   private final List<Integer> handled = new ArrayList<>();
-  private InMemoryServer server;
-  private FakeGroup group;
+  @AutoClose private final InMemoryServer server = new InMemoryServer();
+  private final FakeGroup group = new FakeGroup(server, 2);
   private OttlaConsumer consumer;
 
   @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    group = new FakeGroup(server, 2);
+  void start() {
     group.append(0, 3);
     group.append(1, 3);
     var config = ConsumerConfig.builder(server.url().toString()).group("g");
@@ -51,7 +50,6 @@ class ConsumerRunTest {
   @AfterEach
   void stop() {
     consumer.close(Duration.ZERO);
-    server.close();
   }
 
   /** Runs the consumer until it has handled the last value, with an action in the first handler. */

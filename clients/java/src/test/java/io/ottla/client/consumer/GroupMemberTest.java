@@ -9,7 +9,6 @@ import io.ottla.client.wire.FakeGroup;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import io.ottla.testkit.HangTimeout;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -26,20 +25,13 @@ import org.junit.jupiter.api.Test;
  */
 class GroupMemberTest {
 
-  private InMemoryServer server;
-  private FakeGroup group;
+  @AutoClose private final InMemoryServer server = new InMemoryServer();
+  private final FakeGroup group = new FakeGroup(server, 3);
   private OttlaConsumer consumer;
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    group = new FakeGroup(server, 3);
-  }
 
   @AfterEach
   void stop() {
     consumer.close(Duration.ZERO);
-    server.close();
   }
 
   private ConsumerConfig.Builder config() {

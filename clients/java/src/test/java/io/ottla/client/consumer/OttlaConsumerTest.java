@@ -11,7 +11,6 @@ import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import io.ottla.testkit.HangTimeout;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.ConcurrentModificationException;
@@ -22,28 +21,21 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class OttlaConsumerTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
 
-  private InMemoryServer server;
-  private FakeTopic topic;
+  @AutoClose private final InMemoryServer server = new InMemoryServer();
+  private final FakeTopic topic = new FakeTopic(server);
   private OttlaConsumer consumer;
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    topic = new FakeTopic(server);
-  }
 
   @AfterEach
   void stop() {
     if (consumer != null) {
       consumer.close(Duration.ZERO);
     }
-    server.close();
   }
 
   private void openConsumer(ConsumerConfig.Builder config) {

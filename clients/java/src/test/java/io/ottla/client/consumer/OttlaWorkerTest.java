@@ -6,15 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.Reply;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class OttlaWorkerTest {
@@ -42,18 +40,7 @@ class OttlaWorkerTest {
       Reply.of(200, Map.of("lost", List.of(), "lease_ms", 3_600_000, "events", List.of(JOB)));
 
   private final List<String> warnings = new CopyOnWriteArrayList<>();
-  private InMemoryServer server;
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    server.topics.put("t", 1);
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
+  @AutoClose private final InMemoryServer server = InMemoryServer.withTopic("t", 1);
 
   private OttlaWorker worker() {
     return OttlaWorker.of(server.url().toString(), "q")

@@ -7,7 +7,6 @@ import io.ottla.client.wire.InMemoryServer;
 import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import io.ottla.testkit.Seeds;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -15,8 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Tests the producer behind a gateway that limits the size of requests, and its warnings. */
@@ -24,18 +22,7 @@ class BodyLimitTest {
   private static final String POST_EVENTS = "POST /events";
   private static final int LIMIT_BYTES = 2_000;
 
-  private InMemoryServer server;
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    server.topics.put("t", 1);
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
+  @AutoClose private final InMemoryServer server = InMemoryServer.withTopic("t", 1);
 
   private ProducerConfig.Builder config() {
     return ProducerConfig.builder(server.url().toString())

@@ -7,7 +7,6 @@ import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,8 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -47,22 +45,11 @@ class ConcurrentRequestsTest {
   /** The values of the events whose partition the server has chosen, by partition. */
   private final Map<Integer, List<Object>> storedByServer = new HashMap<>();
 
-  private InMemoryServer server;
+  @AutoClose private final InMemoryServer server = InMemoryServer.withTopic("t", PARTITIONS);
 
   /** What a server without faults does with a publish. */
   private interface Storage {
     Reply append(RecordedRequest request);
-  }
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    server.topics.put("t", PARTITIONS);
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
   }
 
   @Test

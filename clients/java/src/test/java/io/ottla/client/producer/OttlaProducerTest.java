@@ -9,7 +9,6 @@ import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.Seeds;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +24,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 @SuppressWarnings("FutureReturnValueIgnored") // tests wait with flush() instead
@@ -36,24 +35,17 @@ class OttlaProducerTest {
 
   private static final String POST_EVENTS = "POST /events";
 
-  private InMemoryServer server;
+  @AutoClose private final InMemoryServer server = InMemoryServer.withTopic("t", 3);
   private OttlaProducer producer;
 
   /** How far the clock of the delivery timeout is ahead. */
   private volatile Duration clockOffset = Duration.ZERO;
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    server.topics.put("t", 3);
-  }
 
   @AfterEach
   void stop() {
     if (producer != null) {
       producer.close(Duration.ZERO);
     }
-    server.close();
   }
 
   private ProducerConfig.Builder config() {

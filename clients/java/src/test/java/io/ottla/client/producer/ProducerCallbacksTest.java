@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.client.OttlaException;
 import io.ottla.client.wire.InMemoryServer;
 import io.ottla.testkit.HangTimeout;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -28,19 +27,12 @@ class ProducerCallbacksTest {
   /** Far longer than a test waits, so that a producer that waits this long fails the test. */
   private static final Duration LONG_WAIT = Duration.ofHours(1);
 
-  private InMemoryServer server;
+  @AutoClose private final InMemoryServer server = InMemoryServer.withTopic("t", 3);
   private OttlaProducer producer;
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    server.topics.put("t", 3);
-  }
 
   @AfterEach
   void stop() {
     producer.close(Duration.ZERO);
-    server.close();
   }
 
   private void openProducer(Duration linger) {

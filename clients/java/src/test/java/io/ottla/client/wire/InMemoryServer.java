@@ -5,6 +5,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -39,11 +40,22 @@ public final class InMemoryServer implements AutoCloseable {
   private final Map<Integer, List<Map<String, Object>>> log = new TreeMap<>();
   private final Map<String, AppendedBatch> dedupCache = new HashMap<>();
 
-  public InMemoryServer() throws IOException {
-    http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+  public InMemoryServer() {
+    try {
+      http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     http.setExecutor(executor);
     http.createContext("/", this::handle);
     http.start();
+  }
+
+  /** Starts a server that has one topic. */
+  public static InMemoryServer withTopic(String name, int partitions) {
+    var server = new InMemoryServer();
+    server.topics.put(name, partitions);
+    return server;
   }
 
   /**

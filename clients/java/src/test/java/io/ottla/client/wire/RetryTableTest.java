@@ -25,8 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -38,18 +37,7 @@ class RetryTableTest {
   private static final String RETRIED = "was_retried";
   private static final ProducerRecord RECORD = ProducerRecord.ofJson("t", "k", "1");
 
-  private InMemoryServer server;
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    server.topics.put("t", 1);
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
+  @AutoClose private final InMemoryServer server = InMemoryServer.withTopic("t", 1);
 
   static List<RetryCase> rows() throws IOException {
     return RetryCase.readAll(Path.of("../.."));

@@ -28,8 +28,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class TransportTest {
@@ -39,18 +38,7 @@ class TransportTest {
   private static final Reply REJECTED = Reply.problem(401, "unauthenticated", false, false);
 
   private final List<String> warnings = new CopyOnWriteArrayList<>();
-  private InMemoryServer server;
-
-  @BeforeEach
-  void start() throws IOException {
-    server = new InMemoryServer();
-    server.topics.put("t", 1);
-  }
-
-  @AfterEach
-  void stop() {
-    server.close();
-  }
+  @AutoClose private final InMemoryServer server = InMemoryServer.withTopic("t", 1);
 
   private ServerAddress address() {
     return ServerAddress.of(server.url().toString());
