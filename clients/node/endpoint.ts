@@ -1,5 +1,6 @@
 import { OttlaError, PartlyCommitted, type Problem } from './errors.js';
-import { fetchThrough, proxyFor } from './proxy.js';
+import { type Reply, senderFor } from './http.js';
+import { proxyFor } from './proxy.js';
 import { addRawValues } from './raw-values.js';
 import { VERSION } from './version.js';
 
@@ -20,14 +21,11 @@ export interface Request {
   outlivesSignal?: boolean;
 }
 
-/** A complete response, from Ottla or a gateway. */
-export type Reply = { status: number; headers: Headers; text: string };
-
 const MAX_RETRY_AFTER_MS = 60_000;
 const MAX_QUOTED_CHARS = 200;
 
 /** The errors that occur only before a connection is established. */
-const UNSENT_CODES = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'UND_ERR_CONNECT_TIMEOUT']);
+const UNSENT_CODES = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN', 'NOT_CONNECTED']);
 
 /** Accepts a response without a body. */
 export const NO_CONTENT = (body: unknown) => body === undefined;
@@ -56,19 +54,18 @@ export class Endpoint {
       ...(token && { Authorization: `Bearer ${token}` }),
       ...request.headers,
     };
-    const send = this.#proxy ? await fetchThrough(this.#proxy) : fetch;
+    const send = await senderFor(this.#proxy);
     try {
-      const response = await send(this.#url + request.path, { method: request.method, headers, body, redirect: 'manual', signal });
-      return { status: response.status, headers: response.headers, text: await response.text() };
+      return await send(new URL(this.#url + request.path), { method: request.method, headers, body, signal });
     } catch (error) {
-      throw this.#networkError(error as Error);
+      throw this.#networkError(signal.aborted ? signal.reason : error);
     }
   }
 
   /** Returns the body of Ottla's successful response, or throws the `OttlaError` for any other. */
   parse({ status, headers, text }: Reply, expects: Request['expects']): unknown {
     const body = parseJson(text);
-    const isSuccess = status >= 200 && status < 300 && !headers.get('Content-Type')?.startsWith('application/problem+json');
+    const isSuccess = status >= 200 && status < 300 && !headers['content-type']?.startsWith('application/problem+json');
     if (isSuccess && (body !== undefined || status === 204) && (typeof expects === 'string' ? hasField(body, expects) : expects(body))) {
       // The response to a publish lists only positions.
       if (body?.events?.[0]?.uid) addRawValues(body.events, text);
@@ -87,7 +84,7 @@ export class Endpoint {
     let cause: Error & { code?: unknown } = error;
     while (typeof cause.code !== 'string' && cause.cause) cause = cause.cause as Error;
     const { code = '', message } = cause;
-    if (/CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER|UND_ERR_PRX_TLS/.test(String(code))) {
+    if (/CERT|UNABLE_TO_VERIFY|WRONG_VERSION_NUMBER/.test(String(code)) || /wrong version number/.test(message)) {
       return new OttlaError({ code: 'tls_failed', detail: `TLS with ${this.#label} failed: ${message}`, may_be_appended: false });
     }
     const detail = `No response from ${this.#label}: ${message || code}`;
@@ -97,7 +94,7 @@ export class Endpoint {
 
 /** Returns the delay that a response asks for, in milliseconds, up to a minute. */
 export function retryAfterMs({ headers }: Reply): number {
-  const value = headers.get('Retry-After') ?? '';
+  const value = headers['retry-after'] ?? '';
   const delayMs = /^\d+$/.test(value) ? Number(value) * 1000 : Date.parse(value) - Date.now();
   return delayMs > 0 ? Math.min(delayMs, MAX_RETRY_AFTER_MS) : 0;
 }

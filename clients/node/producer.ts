@@ -61,7 +61,7 @@ export class Producer {
     const { lingerMs = 5, batchBytes = 256 << 10, bufferBytes = 8 << 20 } = options;
     this.#transport = transport;
     this.#topic = topic;
-    // A batch mixes callers, so its events must not get the trace headers that an instrumented `fetch` adds to the request.
+    // A batch mixes callers, so its events must not get the trace headers that instrumentation adds to the request.
     this.#path = transport.path(['events'], { topic, trace: batchBytes > 0 ? false : undefined });
     this.#limits = { lingerMs, batchBytes, bufferBytes };
     for (const [name, limit] of Object.entries(this.#limits)) {

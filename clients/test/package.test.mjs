@@ -78,14 +78,14 @@ test('a bundle in the format of ES modules has one copy of the classes', { timeo
   assert.equal((await run(['node', 'bundle.mjs'], project)).stdout, 'true 7\n');
 });
 
-test('a bundle for workerd has ES modules, and omits undici', { timeout }, async () => {
+test('a bundle for workerd has ES modules, and needs no HTTP module of Node to load', { timeout }, async () => {
   const project = createProject('workerd', { 'app.mjs': "export { Ottla } from 'ottla';" });
   const options = ['--bundle', '--format=esm', '--conditions=workerd,worker,browser', '--external:node:*'];
 
   const { stdout } = await run(['npx', 'esbuild', 'app.mjs', ...options], project);
 
   assert.match(stdout, /^import .* from "node:async_hooks"/m);
-  assert.doesNotMatch(stdout, /node_modules\/undici\/lib/);
+  assert.doesNotMatch(stdout, /^import .* from "node:(https?|tls)"/m);
 });
 
 test('tinyproxy forwards http, and tunnels https', { timeout }, async (t) => {

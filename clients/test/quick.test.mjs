@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process';
 import { getEventListeners, once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
+import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -64,7 +65,7 @@ describe('the table of retries.md', () => {
   it('has rows', () => assert.ok(rows.length >= 18));
 
   it('a refused connection has appended nothing', async () => {
-    // No process listens on this privileged port, and fetch does not block it.
+    // No process listens on this privileged port.
     await assert.rejects(new Ottla('http://127.0.0.1:2').request('POST', '/events', {}), { code: 'no_response', mayBeAppended: false });
   });
 
@@ -213,6 +214,35 @@ describe('deadlines and cancellation', { concurrency: true }, () => {
       ]);
       console.log(results.map((result) => result.status).join());`);
     assert.equal(output, 'rejected,rejected,rejected,fulfilled\n');
+  });
+
+  it('a cancelled call closes the connection that it is opening', async (t) => {
+    // This peer completes neither a handshake nor a tunnel, except that it opens the tunnel to one host.
+    let stalled = 0;
+    const allStalled = deferred();
+    const peer = net.createServer((socket) => {
+      socket.on('error', () => {}).on('data', (bytes) => {
+        if (bytes.includes('CONNECT handshake.test')) socket.write('HTTP/1.1 200 OK\r\n\r\n');
+        else if (++stalled === 3) allStalled.resolve(json({}));
+      });
+    });
+    await once(peer.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => peer.close());
+    const address = `127.0.0.1:${peer.address().port}`;
+    const { url } = await startStub(t, () => allStalled);
+
+    // Without timers, only the cancellation can close a connection, and so let the process end.
+    const output = await runScript(`
+      const { setTimeout } = globalThis;
+      globalThis.setTimeout = (_, delayMs) => setTimeout(() => {}, delayMs);
+      const cancel = new AbortController();
+      const hosts = ['${address}', 'tunnel.test', 'handshake.test'];
+      const calls = hosts.map((host) => new Ottla('https://' + host).publish('t', {}, { signal: cancel.signal }));
+      await new Ottla('${url}').request('GET', '/stalled');
+      cancel.abort();
+      console.log((await Promise.allSettled(calls)).map((result) => result.reason.name).join());`, { HTTPS_PROXY: address });
+
+    assert.equal(output, 'AbortError,AbortError,AbortError\n');
   });
 
   it('workers and consumers stop although the server does not respond', async (t) => {
@@ -561,20 +591,26 @@ describe('a forward proxy', () => {
   });
 });
 
-it('require and import load the same classes, and no dependency', async () => {
+it('another runtime uses its own fetch', async (t) => {
+  const { url, requests } = await startStub(t, stored);
+  const runtime = "Object.defineProperty(globalThis,'navigator',{value:{userAgent:'Deno/2'}})";
+  await runScript(`await new Ottla('${url}').publish('t', {});`, { NODE_OPTIONS: `--import=data:text/javascript,${runtime}` });
+  assert.deepEqual(requests.map(({ headers }) => headers['sec-fetch-mode']), ['cors']);
+});
+
+it('require and import load the same classes', async () => {
   const script = `
     const required = require('ottla');
     require('ottla/testing');
-    new required.Ottla('http://ottla.test');
     import('ottla').then((imported) => {
       const names = Object.keys(required).filter((name) => imported[name] === required[name]);
-      console.log(names.sort().join(), Object.keys(require.cache).some((path) => path.includes('undici')));
+      console.log(names.sort().join());
     });`;
   const flags = ['--no-experimental-require-module'].filter((flag) => process.allowedNodeEnvironmentFlags.has(flag));
 
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, '--input-type=commonjs', '-e', script], { env: {} });
 
-  assert.equal(stdout, 'Ottla,OttlaError,Postpone,Producer,Rejected,RetryLater,traceContextOf,withTraceContext false\n');
+  assert.equal(stdout, 'Ottla,OttlaError,Postpone,Producer,Rejected,RetryLater,traceContextOf,withTraceContext\n');
 });
 
 it('a unit test can construct an event and a job', async () => {
