@@ -40,9 +40,10 @@ async function sendWithFetch(url: URL, request: HttpRequest): Promise<Reply> {
 
 async function createSender(proxy: URL | undefined): Promise<Sender> {
   const [http, https, tls] = await Promise.all([import('node:http'), import('node:https'), import('node:tls')]);
-  const plainAgent = new http.Agent(AGENT_OPTIONS);
-  // A proxy's certificate must match its own name, and not the Host header.
-  const secureAgent = new https.Agent({ ...AGENT_OPTIONS, ...(proxy && { servername: serverNameOf(proxy) }) });
+  // A proxy's certificate must match its own name, and not the Host header. Only tunnels are reused, because tinyproxy closes other
+  // connections without notice.
+  const agentOptions = proxy ? { keepAlive: false, servername: serverNameOf(proxy) } : AGENT_OPTIONS;
+  const [plainAgent, secureAgent] = [new http.Agent(agentOptions), new https.Agent(agentOptions)];
   const open = (url: URL, options: TunnelOptions) =>
     url.protocol === 'https:'
       ? https.request(url, { agent: secureAgent, ...options })
