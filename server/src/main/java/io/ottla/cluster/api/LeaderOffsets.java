@@ -4,8 +4,10 @@ import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.partition.PartitionReader;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -46,6 +48,25 @@ public record LeaderOffsets(
         .distinct()
         .forEach(group -> group.leaderReader(nowNanos));
     return confirmedSince(cluster, nowNanos);
+  }
+
+  /**
+   * Estimates the readable events from the given offsets on, by the end offsets that this node saw
+   * last. Those may be stale, and a partition without any counts as 0. Never blocks.
+   */
+  public static long estimateUnread(ServingCluster cluster, Map<TopicPartition, Long> positions) {
+    LeaderOffsets cached = confirmedSince(cluster, System.nanoTime() - TimeUnit.DAYS.toNanos(1));
+    long events = 0;
+    for (Map.Entry<TopicPartition, Long> position : positions.entrySet()) {
+      TopicPartition partition = position.getKey();
+      events +=
+          cached
+              .leaderReader(partition)
+              .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()))
+              .map(offsets -> Math.max(0, offsets.lastStableOffset() - position.getValue()))
+              .orElse(0L);
+    }
+    return events;
   }
 
   /**

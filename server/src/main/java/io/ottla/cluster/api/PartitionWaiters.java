@@ -23,7 +23,13 @@ import java.util.function.Predicate;
 public final class PartitionWaiters {
   private final ConcurrentHashMap<PartitionId, Set<Waiter>> waitersByPartition =
       new ConcurrentHashMap<>();
+  private final LongPollPacer pacer = new LongPollPacer(System::nanoTime, Thread::sleep);
   private volatile boolean isShutDown;
+
+  /** Returns the pacer of the cluster's long polls, which only a multi-node deployment needs. */
+  public LongPollPacer pacer() {
+    return pacer;
+  }
 
   /** Registers a waiter for the given partitions. The caller must close it. */
   public Waiter register(Collection<PartitionId> partitions) {

@@ -36,6 +36,11 @@ public final class LeadershipConfirmation {
   private long term = -1;
   private int waiterCount;
 
+  /** The term and the time at which {@link #checkOrRequest} last triggered heartbeats. */
+  private long triggeredTerm = -1;
+
+  private long triggeredNanos;
+
   LeadershipConfirmation(int memberCount) {
     this.memberCount = memberCount;
   }
@@ -91,17 +96,26 @@ public final class LeadershipConfirmation {
 
   /**
    * Returns whether leadership in the given term is confirmed as of {@code sinceNanos} or later. If
-   * it is not, triggers heartbeats to the followers. Never blocks.
+   * it is not, triggers heartbeats to the followers, unless the responses to recent ones will
+   * confirm it. Never blocks.
+   *
+   * @param nowNanos a {@link System#nanoTime} reading taken before this call
    */
-  boolean checkOrRequest(long leaderTerm, long sinceNanos) {
-    boolean isConfirmed;
+  boolean checkOrRequest(long leaderTerm, long sinceNanos, long nowNanos) {
     synchronized (this) {
-      isConfirmed = memberCount == 1 || isConfirmed(leaderTerm, memberCount / 2, sinceNanos);
+      if (memberCount == 1 || isConfirmed(leaderTerm, memberCount / 2, sinceNanos)) {
+        return true;
+      }
+      if (triggeredTerm == leaderTerm
+          && triggeredNanos - sinceNanos >= 0
+          && nowNanos - triggeredNanos < RETRY_INTERVAL_NANOS) {
+        return false;
+      }
+      triggeredTerm = leaderTerm;
+      triggeredNanos = nowNanos;
     }
-    if (!isConfirmed) {
-      heartbeatTriggers.forEach(Runnable::run);
-    }
-    return isConfirmed;
+    heartbeatTriggers.forEach(Runnable::run);
+    return false;
   }
 
   /**

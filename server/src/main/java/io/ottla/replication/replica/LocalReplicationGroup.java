@@ -103,7 +103,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
             && !current
                 .replica()
                 .leadershipConfirmation()
-                .checkOrRequest(current.leadership().term(), sinceNanos)) {
+                .checkOrRequest(current.leadership().term(), sinceNanos, System.nanoTime())) {
           unconfirmed.add(current);
         }
       }

@@ -20,6 +20,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fetches record batches in their stored format from multiple partitions. A fetch is addressed to
  * one broker, which serves only the partitions for which it is the leader. Thread-safe.
+ *
+ * <p>Invariant: a partition's records and offsets are read only after its leadership was confirmed
+ * as of the start of the fetch. That is checked after the wait for records. The replication of the
+ * records that end the wait then serves as the confirmation, for all waiting fetches.
  */
 public final class FetchBatches {
   /** Maximum size of a response. A single batch may exceed it. */
@@ -109,6 +113,7 @@ public final class FetchBatches {
     private final LeaderPartitions leaderPartitions;
     private final List<PartitionFetch> requests;
     private final FetchLimits limits;
+    private final long startNanos = System.nanoTime();
     private final long deadlineNanos;
     private final List<PartitionLocation> initialLocations;
     private final boolean needsWait;
@@ -124,7 +129,7 @@ public final class FetchBatches {
       this.requests = requests;
       this.limits = limits;
       long waitNanos = Math.min(limits.maxWait().toNanos(), MAX_WAIT.toNanos());
-      this.deadlineNanos = System.nanoTime() + waitNanos;
+      this.deadlineNanos = startNanos + waitNanos;
       this.initialLocations = locatePartitions();
       this.needsWait =
           waitNanos > 0 && !requests.isEmpty() && !canComplete(initialLocations, requests, limits);
@@ -161,6 +166,8 @@ public final class FetchBatches {
         throws InterruptedException {
       List<PartitionLocation> locations = needsWait ? awaitData() : initialLocations;
       while (true) {
+        locations =
+            leaderPartitions.confirm(locations, i -> requests.get(i).partition(), startNanos);
         BatchCollector collector = new BatchCollector(limits, lease, traffic);
         List<FetchedPartition> results = collector.collect(locations, requests);
         if (!collector.awaitsDownload()

@@ -4,7 +4,6 @@ import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.BatchReader;
-import java.time.Duration;
 
 /**
  * Fetches events from a partition without a consumer. Fetches are stateless and safe to repeat.
@@ -29,13 +28,12 @@ public final class FetchEvents {
    * expires.
    */
   public ServiceResult<FetchResult> fetch(FetchRequest request) {
-    return PartitionTailer.open(resolver, request, batchReader)
-        .then(tailer -> readOnce(tailer, request.limits().maxWait()));
+    return PartitionTailer.open(resolver, request, batchReader).then(FetchEvents::readOnce);
   }
 
-  private static ServiceResult<FetchResult> readOnce(PartitionTailer openTailer, Duration maxWait) {
+  private static ServiceResult<FetchResult> readOnce(PartitionTailer openTailer) {
     try (PartitionTailer tailer = openTailer) {
-      return tailer.next(maxWait);
+      return tailer.poll();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");

@@ -157,7 +157,7 @@ public final class FindOffsets {
                   ? followerProducers(cluster, brokerId, requested)
                   : Optional.<ProducersResult>empty())
               .orElseGet(() -> new ProducersResult(Optional.of(unavailable), List.of()));
-      case PartitionLocation.Local(PartitionId id, LeaderReplica leader, _, _) ->
+      case PartitionLocation.Local(PartitionId id, _, LeaderReplica leader, _, _) ->
           producersOf(leader, id);
     };
   }

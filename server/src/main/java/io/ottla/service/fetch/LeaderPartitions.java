@@ -9,7 +9,12 @@ import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.IntFunction;
 
 /**
  * Resolves requested partitions to the leader replicas on one broker, checking permissions and
@@ -27,7 +32,8 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
      * @param reader reads at the requested isolation level
      * @param epoch the current leader epoch
      */
-    record Local(PartitionId id, LeaderReplica replica, PartitionReader reader, int epoch)
+    record Local(
+        PartitionId id, DataGroup group, LeaderReplica replica, PartitionReader reader, int epoch)
         implements PartitionLocation {}
 
     /** The broker cannot serve the partition. */
@@ -51,6 +57,40 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
     return topic.hasPartition(requested.partition())
         ? locate(requested, topic)
         : recheckMissing(requested);
+  }
+
+  /**
+   * Blocks until the leadership of the local partitions is confirmed as of the given time, and
+   * looks them up again. A partition whose leader is deposed or unconfirmed becomes unavailable.
+   *
+   * @param requested returns the partition at an index of {@code locations}
+   * @param sinceNanos a time on the {@link System#nanoTime} scale
+   */
+  List<PartitionLocation> confirm(
+      List<PartitionLocation> locations,
+      IntFunction<RequestedPartition> requested,
+      long sinceNanos) {
+    if (!cluster.isMultiNode()) {
+      return locations;
+    }
+    Set<DataGroup> groups = new HashSet<>();
+    for (PartitionLocation location : locations) {
+      if (location instanceof PartitionLocation.Local local && groups.add(local.group())) {
+        var _ = local.group().tryLeaderReader(sinceNanos); // Starts them all, to run concurrently.
+      }
+    }
+    groups.removeIf(group -> group.leaderReader(sinceNanos).isEmpty());
+    List<PartitionLocation> confirmed = new ArrayList<>(locations);
+    for (int i = 0; i < locations.size(); i++) {
+      if (locations.get(i) instanceof PartitionLocation.Local before) {
+        PartitionLocation current = locate(requested.apply(i));
+        boolean isUnconfirmed =
+            current instanceof PartitionLocation.Local local
+                && (!groups.contains(local.group()) || local.epoch() != before.epoch());
+        confirmed.set(i, isUnconfirmed ? unavailable(UnavailableReason.NOT_LEADER) : current);
+      }
+    }
+    return confirmed;
   }
 
   private Optional<Topic> findTopic(RequestedPartition requested) {
@@ -98,6 +138,7 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
     return replica != null
         ? new PartitionLocation.Local(
             new PartitionId(topic.id(), requested.partition()),
+            group,
             replica,
             requested.readCommitted() ? replica.reader() : replica.uncommittedReader(),
             epoch)

@@ -2,6 +2,8 @@ package io.ottla.service.fetch;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.LongPollPacer;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TieredTopics;
@@ -18,6 +20,7 @@ import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
@@ -28,6 +31,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -175,14 +179,19 @@ public final class PartitionTailer implements AutoCloseable {
    * unavailable replica is retried for up to two seconds, even if {@code maxWait} is shorter.
    */
   public ServiceResult<FetchResult> next(Duration maxWait) throws InterruptedException {
+    return next(maxWait, false);
+  }
+
+  private ServiceResult<FetchResult> next(Duration maxWait, boolean pacesFirstRead)
+      throws InterruptedException {
     long startNanos = System.nanoTime();
     scan = scan.next();
-    while (true) {
+    for (boolean isPaced = pacesFirstRead; ; isPaced = false) {
       Optional<ServiceError> deletionError = resolver.checkDeleted(cluster, topic);
       if (deletionError.isPresent()) {
         return ServiceResult.rejected(deletionError.get());
       }
-      Optional<ServiceResult<FetchResult>> outcome = tryRead();
+      Optional<ServiceResult<FetchResult>> outcome = isPaced ? tryReadPaced() : tryRead();
       long waitedNanos = System.nanoTime() - startNanos;
       long remainingNanos = maxWait.toNanos() - waitedNanos;
       if (outcome.isPresent()) {
@@ -209,6 +218,22 @@ public final class PartitionTailer implements AutoCloseable {
         waiter.await(RETRY_BACKOFF_NANOS);
       }
     }
+  }
+
+  /** Like {@link #next(Duration)}, for the only read of a poll. See {@link LongPollPacer}. */
+  ServiceResult<FetchResult> poll() throws InterruptedException {
+    return next(request.limits().maxWait(), cluster.isMultiNode() && nextOffset.isPresent());
+  }
+
+  private Optional<ServiceResult<FetchResult>> tryReadPaced() throws InterruptedException {
+    var position =
+        Map.of(new TopicPartition(topic.id(), request.partition()), nextOffset.orElseThrow());
+    LongPollPacer pacer = cluster.waiters().pacer();
+    return pacer.pace(
+        request.limits().maxWait(),
+        request.limits().maxEvents(),
+        () -> LeaderOffsets.estimateUnread(cluster, position),
+        this::tryRead);
   }
 
   /**

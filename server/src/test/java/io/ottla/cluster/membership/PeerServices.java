@@ -11,6 +11,11 @@ public final class PeerServices {
     return ((SocketTransport) node.transport()).server().requestCount();
   }
 
+  /** Makes a node unreachable for its peers, until it is restarted. */
+  public static void disconnect(Nodes node) throws IOException {
+    ((SocketTransport) node.transport()).server().close();
+  }
+
   /** Makes a service reject every request with the given message. */
   public static void fail(Nodes node, String service, String message) {
     var transport = (SocketTransport) node.transport();

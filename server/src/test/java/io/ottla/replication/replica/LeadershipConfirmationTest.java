@@ -6,6 +6,7 @@ import io.ottla.testkit.HangTimeout;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class LeadershipConfirmationTest {
@@ -75,6 +76,34 @@ class LeadershipConfirmationTest {
 
     assertThat(confirmed.get()).isTrue();
     waiter.join();
+  }
+
+  @Test
+  void readsShareOnlyHeartbeatsThatWereTriggeredAfterTheyArrived() {
+    AtomicInteger heartbeats = new AtomicInteger();
+    confirmation.addHeartbeatTrigger(heartbeats::incrementAndGet);
+
+    for (long arrivalNanos = 0; arrivalNanos <= 10; arrivalNanos++) {
+      assertThat(confirmation.checkOrRequest(5, arrivalNanos, 10)).isFalse();
+    }
+    assertThat(heartbeats).hasValue(1);
+    confirmation.recordResponse("b", 5, 10);
+
+    assertThat(confirmation.checkOrRequest(5, 10, 12)).isTrue();
+    assertThat(confirmation.checkOrRequest(5, 11, 12)).isFalse();
+    assertThat(heartbeats).hasValue(2);
+  }
+
+  @Test
+  void heartbeatIsRepeatedInANewTermAndIfItGetsNoResponse() {
+    AtomicInteger heartbeats = new AtomicInteger();
+    confirmation.addHeartbeatTrigger(heartbeats::incrementAndGet);
+
+    confirmation.checkOrRequest(5, 0, 0);
+    confirmation.checkOrRequest(6, 0, 0);
+    confirmation.checkOrRequest(6, 0, Duration.ofMillis(100).toNanos());
+
+    assertThat(heartbeats).hasValue(3);
   }
 
   @Test

@@ -310,6 +310,11 @@ public final class MemberPoll implements AutoCloseable {
     return fetcher.fetch();
   }
 
+  /** Like {@link #fetch}, for the first read of a poll, which may wait for other polls. */
+  boolean fetchPaced() throws InterruptedException {
+    return fetcher.fetchPaced(limits);
+  }
+
   /** Returns whether there are events, skipped offsets or an error to deliver. */
   boolean hasResult() {
     return fetcher.hasResult();

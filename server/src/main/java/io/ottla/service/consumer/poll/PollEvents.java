@@ -113,7 +113,7 @@ public final class PollEvents {
       MemberPoll memberPoll, Duration maxWait, WaitingClient client, long startNanos) {
     long waitedNanos = 0;
     try (MemberPoll poll = memberPoll) {
-      if (!poll.fetch() && !maxWait.isZero()) {
+      if (!poll.fetchPaced() && !maxWait.isZero()) {
         client.onDisconnect(poll::abandon);
         long waitStartNanos = System.nanoTime();
         poll.await(maxWait);

@@ -2,6 +2,7 @@ package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderOffsets;
+import io.ottla.cluster.api.LongPollPacer;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.cluster.api.TopicsSnapshot;
@@ -128,6 +129,19 @@ final class PollFetcher {
       sum += position;
     }
     return (int) ((sum * 0x9e3779b97f4a7c15L) >>> 33);
+  }
+
+  /** Like {@link #fetch}, for the first pass of a poll. See {@link LongPollPacer}. */
+  boolean fetchPaced(ReadLimits limits) throws InterruptedException {
+    if (!cluster.isMultiNode() || positions.isEmpty()) {
+      return fetch();
+    }
+    LongPollPacer pacer = cluster.waiters().pacer();
+    return pacer.pace(
+        limits.maxWait(),
+        limits.maxEvents(),
+        () -> LeaderOffsets.estimateUnread(cluster, positions),
+        this::fetch);
   }
 
   /** Makes one pass over all partitions, and returns whether there is a result to deliver. */

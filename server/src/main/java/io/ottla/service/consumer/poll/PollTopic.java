@@ -79,7 +79,7 @@ public final class PollTopic {
     return switch (open(request, false)) {
       case ServiceResult.Ok<TopicTailer>(TopicTailer tailer) -> {
         try (tailer) {
-          yield tailer.next(request.limits().maxWait());
+          yield tailer.poll();
         }
       }
       case ServiceResult.Rejected<TopicTailer>(var error) -> ServiceResult.rejected(error);

@@ -99,6 +99,22 @@ public final class TopicTailer implements AutoCloseable {
     }
   }
 
+  /**
+   * Like {@link #next}, for the only read of a poll. A long poll reads before it registers for
+   * wakeups, because a registration makes this node request change notices from remote leaders.
+   */
+  ServiceResult<TopicEvents> poll() throws InterruptedException {
+    if (!cluster.isMultiNode()
+        || limits.maxWait().isZero()
+        || fetcher.positions().size() < source.topic().partitions()) {
+      return next(limits.maxWait());
+    }
+    long startNanos = System.nanoTime();
+    return fetcher.fetchPaced(limits)
+        ? deliver()
+        : next(limits.maxWait().minusNanos(System.nanoTime() - startNanos));
+  }
+
   private void trackNewPartitions() {
     UUID topicId = source.topic().id();
     int count = cluster.view().topic(topicId).orElse(source.topic()).partitions();
