@@ -85,7 +85,8 @@ public final class KafkaComparisonBench implements Callable<Integer> {
       names = "--update-docs",
       description =
           "Replace a table of docs/performance.md. Requires the standard scenarios of the default"
-              + " entrants, or --scenario queues --entrant ottla,rabbitmq,postgres,nats.")
+              + " entrants, --scenario queues --entrant ottla,rabbitmq,postgres,nats, or"
+              + " --scenario idle-workers --entrant ottla,rabbitmq,ottla-small.")
   private boolean updateDocs;
 
   /** Set in the copy that measures one entrant: the entrant, and the directory of the run. */

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -63,8 +64,6 @@ final class PerformancePage {
           new Section(Scenarios.FIRST_MINUTE_JOBS, "The same, after one minute", List.of(RATE)),
           new Section(Scenarios.MANY_WORKERS, "Jobs, 256 workers", List.of(RATE, CPU_PER_RECORD)),
           new Section(
-              Scenarios.JOB_DELAY, "From publish to worker, 100 jobs/s", List.of(P50, P99, CPU)),
-          new Section(
               Scenarios.FULL_SPEED, "Publishing at full speed", List.of(RATE, CPU_PER_RECORD)),
           new Section(Scenarios.CLIENT_FULL_SPEED, "The same, over HTTP", List.of(RATE)),
           new Section(Scenarios.LOW_RATE, "Publishing 100 records/s", List.of(P50, P99, CPU)),
@@ -85,6 +84,19 @@ final class PerformancePage {
           QUEUE_SECTIONS,
           "internals/queue-race-results.tsv");
 
+  private static final Table IDLE_WORKERS =
+      new Table(
+          "idle-workers",
+          List.of(Entrant.OTTLA, Entrant.OTTLA_SMALL, Entrant.RABBITMQ),
+          List.of(
+              new Section(Scenarios.JOB_DELAY, "16 idle workers", List.of(P50, P99, CPU, MEMORY)),
+              new Section(Scenarios.JOB_DELAY_256, "256 idle workers", List.of(P50, P99, CPU)),
+              new Section(Scenarios.JOB_DELAY_2000, "2,000 idle workers", List.of(P50, P99, CPU)),
+              new Section(Scenarios.JOBS, "16 busy workers", List.of(RATE, MEMORY)),
+              new Section(Scenarios.FIRST_MINUTE_JOBS, "The same, after one minute", List.of(RATE)),
+              new Section(Scenarios.FIRST_WRITE, "Empty directories", List.of(Metric.FIRST_WRITE))),
+          "internals/idle-race-results.tsv");
+
   private PerformancePage() {}
 
   /** Returns the line that precedes the generated part for a set of scenarios. */
@@ -93,15 +105,21 @@ final class PerformancePage {
   }
 
   /**
-   * Replaces a generated part of the guide, and the saved copy of its results. It is the comparison
-   * with Kafka and its chart, unless the run includes other systems.
+   * Replaces a generated part of the guide, and the saved copy of its results. The entrants of the
+   * run select the part.
    *
    * @throws IOException if a result or a marker is missing, in which case nothing is changed
    */
   static void update(Path docs, Path resultsFile) throws IOException {
     Results results = Results.read(resultsFile);
-    boolean isKafka = results.samples().stream().allMatch(sample -> sample.entrant().speaksKafka());
-    Table table = isKafka ? KAFKA : QUEUES;
+    List<Entrant> entrants =
+        results.samples().stream().map(Results.Sample::entrant).distinct().toList();
+    Table table =
+        Stream.of(KAFKA, QUEUES, IDLE_WORKERS)
+            .filter(candidate -> candidate.columns.containsAll(entrants))
+            .findFirst()
+            .orElseThrow(() -> new IOException("no table has the entrants " + entrants));
+    boolean isKafka = table.equals(KAFKA);
     checkComplete(table, results);
     Path page = docs.resolve("performance.md");
     String text = Files.readString(page);
@@ -147,7 +165,12 @@ final class PerformancePage {
         new StringBuilder(row("Load", "Metric", table.columns.stream().map(Entrant::title)));
     out.append("|---|---|").append("--:|".repeat(table.columns.size())).append('\n');
     for (Section section : table.sections) {
-      for (Metric metric : section.metrics) {
+      List<Metric> metrics = new ArrayList<>(section.metrics);
+      if (!metrics.contains(Metric.FIRST_WRITE)
+          && results.rounds(section.scenario, Entrant.OTTLA, Metric.AGE).getCount() > 0) {
+        metrics.add(Metric.AGE);
+      }
+      for (Metric metric : metrics) {
         String load = metric == section.metrics.getFirst() ? section.title : "";
         out.append(
             row(
@@ -170,6 +193,6 @@ final class PerformancePage {
     String value = Report.format(results.mean(scenario, entrant, metric));
     double ratio = results.ratio(scenario, entrant, metric);
     boolean ottlaLoses = !entrant.isOttla() && (metric.isHigherBetter() ? ratio < 1 : ratio > 1);
-    return ottlaLoses ? "**" + value + "**" : value;
+    return ottlaLoses && metric != Metric.AGE ? "**" + value + "**" : value;
   }
 }

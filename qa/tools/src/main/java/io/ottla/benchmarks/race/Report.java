@@ -26,7 +26,9 @@ final class Report {
           new Target(Scenarios.FULL_SPEED, Metric.MEMORY, Entrant.KAFKA, 0.6),
           new Target(Scenarios.IDLE, Metric.MEMORY, Entrant.KAFKA, 0.6),
           new Target(Scenarios.HTTP, Metric.RATE, Entrant.OTTLA_SINGLE, 0.75),
-          new Target(Scenarios.JOBS, Metric.RATE, Entrant.RABBITMQ, 1));
+          new Target(Scenarios.JOBS, Metric.RATE, Entrant.RABBITMQ, 1),
+          new Target(Scenarios.JOB_DELAY, Metric.P50, Entrant.RABBITMQ, 1),
+          new Target(Scenarios.JOB_DELAY, Metric.CPU, Entrant.RABBITMQ, 1));
 
   private Report() {}
 

@@ -79,6 +79,9 @@ final class Scenarios implements Iterable<String> {
     addWaitingScenarios();
     scenarios.put(FIRST_WRITE, new FirstWriteScenario());
     sets.put(
+        "idle-workers",
+        List.of(FIRST_WRITE, FIRST_MINUTE_JOBS, JOBS, JOB_DELAY, JOB_DELAY_256, JOB_DELAY_2000));
+    sets.put(
         "queues",
         List.of(
             FIRST_WRITE,

@@ -20,6 +20,8 @@ class ReportTest {
           + PerformancePage.start("queues")
           + "old jobs\n"
           + PerformancePage.END
+          + PerformancePage.start("idle-workers")
+          + PerformancePage.END
           + PerformancePage.start("standard")
           + "stale\n"
           + PerformancePage.END
@@ -105,6 +107,22 @@ class ReportTest {
         .doesNotContain("old jobs")
         .contains("stale", "| Jobs, 16 workers | records/s | 1,000 | **2,000** | 500 | 300 |");
     assertThat(docs.resolve("internals/queue-race-results.tsv")).hasSameTextualContentAs(file);
+  }
+
+  @Test
+  void tableOfIdleWorkersHasTheSmallProfileAndTheAgeOfEachFigure() throws IOException {
+    saveRound("idle-workers", Entrant.OTTLA, 300);
+    saveRound("idle-workers", Entrant.RABBITMQ, 200);
+    saveRound("idle-workers", Entrant.OTTLA_SMALL, 400);
+
+    PerformancePage.update(docs, file);
+
+    assertThat(Files.readString(page))
+        .contains("old jobs", "stale")
+        .containsSubsequence(
+            "| 256 idle workers | median latency, ms | 300 | 400 | **200** |",
+            "|  | age of the servers, s | 300 | 400 | 200 |",
+            "| 2,000 idle workers | median latency, ms | 300 | – | **200** |");
   }
 
   @Test
