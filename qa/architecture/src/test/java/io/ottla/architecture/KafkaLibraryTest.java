@@ -29,6 +29,7 @@ class KafkaLibraryTest {
           "server/KafkaServer.java",
           "race/WriteProbe.java",
           "race/KafkaSender.java",
+          "race/Receiver.java",
           "race/TopicAdmin.java",
           "KafkaLoad.java",
           "MultiNodeLoad.java",
