@@ -11,7 +11,7 @@
 
   <artifactId>ottla-ratis-patch</artifactId>
   <name>Ottla Ratis patch</name>
-  <description>The common and server classes of Apache Ratis, four of which are replaced, and one of which calls an election policy.</description>
+  <description>The common and server classes of Apache Ratis, four of which are replaced, and two of which have calls redirected.</description>
 
   <dependencies>
     <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
@@ -59,7 +59,7 @@
                   <excludes>META-INF/MANIFEST.MF,META-INF/maven/**</excludes>
                   <fileMappers>
                     <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
-                      <pattern>(DivisionPropertiesImpl|FollowerState.*)\.class$</pattern>
+                      <pattern>(DivisionPropertiesImpl|FollowerState.*|SegmentedRaftLogWorker)\.class$</pattern>
                       <replacement>$0.orig</replacement>
                     </fileMapper>
                   </fileMappers>
@@ -74,7 +74,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <id>election-gate</id>
+            <id>redirect-calls</id>
             <phase>compile</phase>
             <goals><goal>exec</goal></goals>
             <configuration>
@@ -82,7 +82,7 @@
               <arguments>
                 <argument>-cp</argument>
                 <argument>${project.build.outputDirectory}</argument>
-                <argument>io.ottla.ratis.ElectionGateInstaller</argument>
+                <argument>io.ottla.ratis.CallRedirector</argument>
                 <argument>${project.build.outputDirectory}</argument>
               </arguments>
             </configuration>

@@ -27,6 +27,7 @@ public class AwaitForSignal {
   public void await() throws InterruptedException {
     signals.acquire();
     signals.drainPermits();
+    backoffFactor = 1;
   }
 
   /**

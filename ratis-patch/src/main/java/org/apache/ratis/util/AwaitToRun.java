@@ -1,5 +1,6 @@
 package org.apache.ratis.util;
 
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -10,9 +11,18 @@ import org.slf4j.LoggerFactory;
  * <p>The Ratis class of this name joins the thread in {@link #close}. The caller holds the journal
  * lock, which the task may be waiting for, so the two can deadlock. This replacement does not wait.
  * That is safe because the task performs no I/O.
+ *
+ * <p>Ratis signals when it rolls a segment, but can evict that segment only once it has been
+ * closed, applied and replicated. So that it does not stay cached until the next roll, this
+ * replacement repeats the task at growing intervals, for about half a minute after the last signal.
  */
 public class AwaitToRun implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AwaitToRun.class);
+
+  /** {@link AwaitForSignal} doubles this delay for each further repeat, up to 3.2 s. */
+  private static final long FIRST_REPEAT_DELAY_MS = 50;
+
+  private static final int REPEATS = 15;
 
   private final AwaitForSignal signal;
   private final Runnable task;
@@ -31,12 +41,22 @@ public class AwaitToRun implements AutoCloseable {
 
   private void run() {
     try {
-      for (signal.await(); !closed; signal.await()) {
+      signal.await();
+      for (int repeats = 0; !closed; repeats = awaitNextRun(repeats)) {
         runTask();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  /** Returns the number of the repeat that is due, or 0 after a signal. */
+  private int awaitNextRun(int repeats) throws InterruptedException {
+    if (repeats < REPEATS) {
+      return signal.await(FIRST_REPEAT_DELAY_MS, TimeUnit.MILLISECONDS) ? 0 : repeats + 1;
+    }
+    signal.await();
+    return 0;
   }
 
   private void runTask() {

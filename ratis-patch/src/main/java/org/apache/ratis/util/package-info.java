@@ -1,6 +1,6 @@
 /**
- * Replacements for three Ratis classes, and the new {@code ElectionPolicy}. The rest of
- * ratis-common is repackaged unchanged.
+ * Replacements for three Ratis classes, and the new {@code ElectionPolicy} and {@code
+ * JournalBuffers}. The rest of ratis-common is repackaged unchanged.
  */
 @NullMarked
 package org.apache.ratis.util;

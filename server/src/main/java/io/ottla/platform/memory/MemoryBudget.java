@@ -77,7 +77,8 @@ public record MemoryBudget(
 
   /**
    * Footprint of the cached entries of a group's current and previous journal files. The replicas
-   * share these entries.
+   * share these entries. The previous file is cached only briefly, which leaves room for the
+   * metadata group.
    */
   private static final int BROKER_BYTES = 16 * 1024 * 1024;
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.management.ManagementFactory;
+import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -19,6 +20,7 @@ import java.util.zip.CRC32C;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.PureJavaCrc32C;
@@ -145,6 +147,47 @@ class RatisPatchesTest {
   @Test
   void patchedJournalClosesDuringCacheEviction(@TempDir Path directory) throws Exception {
     assertThat(closeDuringEvictionDeadlocks(directory)).isFalse();
+  }
+
+  @Test
+  void patchedJournalEvictsASegmentThatIsAppliedAfterItsRoll(@TempDir Path directory)
+      throws Exception {
+    try (var replica = new BareReplica(directory, new BaseStateMachine())) {
+      RaftLog journal = replica.division.getRaftLog();
+      replica.append(1, 0).get();
+      commit(replica, 1, 0);
+      replica.append(1, 1).get();
+      replica.append(2, 2).get(); // A new term rolls the segment.
+      assertThat(cachedClosedSegments(journal)).isEqualTo(1L);
+
+      commit(replica, 2, 2);
+
+      await().until(() -> cachedClosedSegments(journal).equals(0L));
+    }
+  }
+
+  private static void commit(BareReplica replica, long term, long index) throws Exception {
+    var last = replica.division.getRaftLog().getTermIndex(index).toProto();
+    var heartbeat = BareReplica.heartbeat(term).setPreviousLog(last).setLeaderCommit(index);
+    Divisions.append(replica.division, heartbeat.build()).get();
+    await().until(() -> replica.division.getInfo().getLastAppliedIndex() == index);
+  }
+
+  private static Object cachedClosedSegments(RaftLog journal) throws ReflectiveOperationException {
+    Method cache = SegmentedRaftLog.class.getDeclaredMethod("getRaftLogCache");
+    Method count = cache.getReturnType().getDeclaredMethod("getCachedSegmentNum");
+    cache.setAccessible(true);
+    count.setAccessible(true);
+    return count.invoke(cache.invoke(journal));
+  }
+
+  @Test
+  void unpatchedJournalWriterAllocatesAZeroedBuffer() throws IOException {
+    assertThat(
+            UnpatchedRatis.classFile(
+                "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogWorker"))
+        .asString(StandardCharsets.ISO_8859_1)
+        .contains("allocateDirect");
   }
 
   /** Queues first the closing thread and then the eviction thread for the journal's fair lock. */

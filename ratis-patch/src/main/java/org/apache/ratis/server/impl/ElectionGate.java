@@ -4,7 +4,7 @@ import org.apache.ratis.util.ElectionPolicy;
 
 /**
  * Connects a follower's election timer to the transport's {@link ElectionPolicy}. The build inserts
- * the only call, with {@code io.ottla.ratis.ElectionGateInstaller}. Stateless.
+ * the only call, with {@code io.ottla.ratis.CallRedirector}. Stateless.
  */
 final class ElectionGate {
   private ElectionGate() {}
