@@ -35,7 +35,7 @@ public final class SystemDisk implements Disk {
    * Maximum size of a single transfer through a heap buffer. The JDK caches a direct buffer per
    * thread that is as large as the thread's largest transfer.
    */
-  private static final int MAX_TRANSFER_BYTES = 1024 * 1024;
+  private static final int MAX_TRANSFER_BYTES = 256 * 1024;
 
   private static final Set<OpenOption> CREATE_OPTIONS =
       Set.of(StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE_NEW);

@@ -252,7 +252,7 @@ public final class LogTiering {
     Segment segment = log.createSegment(firstOffset, firstOffset == source.baseOffset() ? 1 : 0);
     try {
       for (RecordBatch batch : RecordBatches.iterate(batches.slice())) {
-        segment.append(batch.bytes(), batch.sizeBytes(), 0);
+        segment.append(batch.bytes(), 0);
       }
       segment.seal(source.firstAppendTimeMs(), source.lastAppendTimeMs());
       return segment;

@@ -173,9 +173,11 @@ public final class PartitionLog implements AutoCloseable {
     if (needsRoll(batch, appendTimeMs, limits)) {
       rollIfNotEmpty();
     }
-    ByteBuffer patched = BatchPatch.withOffsetAndEpoch(batch, sizeBytes, baseOffset, leaderEpoch);
+    int headBytes = Math.min(sizeBytes, BatchPatch.MAX_COPY_BYTES);
+    ByteBuffer head = BatchPatch.withOffsetAndEpoch(batch, headBytes, baseOffset, leaderEpoch);
+    ByteBuffer rest = batch.slice(batch.position() + headBytes, sizeBytes - headBytes);
     epochs = updatedEpochs;
-    segments.getLast().append(patched, sizeBytes, appendTimeMs);
+    segments.getLast().append(head, rest, appendTimeMs);
     failed = false;
     endOffset = nextOffset;
     return baseOffset;

@@ -227,7 +227,7 @@ final class SegmentRewriter {
         || target.summary().sizeBytes() + batch.remaining() > Integer.MAX_VALUE) {
       throw new CannotRewriteException("the output exceeds the size of a segment or batch");
     }
-    target.append(batch, batch.remaining(), 0);
+    target.append(batch, 0);
     batchBaseOffset = nextOffset;
   }
 

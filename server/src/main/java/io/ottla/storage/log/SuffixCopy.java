@@ -66,7 +66,7 @@ final class SuffixCopy {
         if (batch.baseOffset() < target.baseOffset()) {
           SegmentRewriter.writeSuffix(batch, target, log.repair(), log.transactions().indexes());
         } else {
-          target.append(batch.bytes(), batch.sizeBytes(), 0);
+          target.append(batch.bytes(), 0);
         }
       }
     }

@@ -8,9 +8,12 @@ import java.util.function.Predicate;
  * is thread-local.
  */
 public final class BatchPatch {
+  /** The most that {@link #withOffsetAndEpoch} copies. Each calling thread retains this much. */
+  public static final int MAX_COPY_BYTES = 128 * 1024;
+
   /** Direct, to avoid an extra copy when it is written to a file. */
   private static final ThreadLocal<ByteBuffer> SCRATCH =
-      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(64 * 1024));
+      ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(MAX_COPY_BYTES));
 
   private BatchPatch() {}
 
@@ -34,16 +37,14 @@ public final class BatchPatch {
   }
 
   /**
-   * Returns a copy of the batch with the given base offset and leader epoch. The copy is valid only
-   * until the same thread calls this method again.
+   * Returns a copy of the batch's first bytes, with the given base offset and leader epoch. The
+   * copy is valid only until the same thread calls this method again.
+   *
+   * @param sizeBytes at least the size of the header, and at most {@link #MAX_COPY_BYTES}
    */
   public static ByteBuffer withOffsetAndEpoch(
       ByteBuffer batch, int sizeBytes, long baseOffset, int leaderEpoch) {
     ByteBuffer scratch = SCRATCH.get();
-    if (scratch.capacity() < sizeBytes) {
-      scratch = ByteBuffer.allocateDirect(Math.max(sizeBytes, scratch.capacity() * 2));
-      SCRATCH.set(scratch);
-    }
     scratch.clear().put(0, batch, batch.position(), sizeBytes).limit(sizeBytes);
     scratch.putLong(BatchFormat.BASE_OFFSET, baseOffset);
     scratch.putInt(BatchFormat.LEADER_EPOCH, leaderEpoch);

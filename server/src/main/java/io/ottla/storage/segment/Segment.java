@@ -231,14 +231,24 @@ public final class Segment {
    * Writes a batch and then publishes it to readers. Its base offset and leader epoch must already
    * be set.
    */
-  public void append(ByteBuffer batch, int sizeBytes, long appendTimeMs) throws IOException {
+  public void append(ByteBuffer batch, long appendTimeMs) throws IOException {
+    append(batch, ByteBuffer.allocate(0), appendTimeMs);
+  }
+
+  /** Appends a batch that is in two parts, of which the first has at least its header. */
+  public void append(ByteBuffer head, ByteBuffer rest, long appendTimeMs) throws IOException {
+    int headBytes = head.remaining();
+    int sizeBytes = headBytes + rest.remaining();
     State previous = state;
     SegmentSummary summary = previous.summary;
-    long lastOffset = previous.nextOffset + batch.getInt(BatchFormat.LAST_OFFSET_DELTA);
-    long maxTimestampMs = batch.getLong(BatchFormat.MAX_TIMESTAMP);
+    long lastOffset = previous.nextOffset + head.getInt(BatchFormat.LAST_OFFSET_DELTA);
+    long maxTimestampMs = head.getLong(BatchFormat.MAX_TIMESTAMP);
     DiskFile file = handle().acquire();
     try {
-      file.write(batch, summary.sizeBytes());
+      file.write(head, summary.sizeBytes());
+      if (rest.hasRemaining()) {
+        file.write(rest, summary.sizeBytes() + headBytes);
+      }
     } finally {
       handle().release();
     }

@@ -48,7 +48,7 @@ class IndexFilesTest {
 
     for (int offset = 0; offset < 1_000; offset++) {
       ByteBuffer batch = Logs.batch(offset, "x");
-      segment.append(batch.putLong(0, offset), batch.remaining(), 0);
+      segment.append(batch.putLong(0, offset), 0);
 
       assertThat(heapBytesOfIndexes(segment))
           .isLessThanOrEqualTo(SparseIndex.MAX_BUFFERED_ENTRIES * entryBytes);

@@ -7,11 +7,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The APIs that read partitions. */
 public final class FetchApis {
-  /** Number of pooled response buffers, of about 1 MiB each. */
-  private static final int BUFFER_COUNT = 32;
+  /** Number of pooled response buffers, of about 1 MiB each: 32 with the default heap. */
+  private static final int BUFFER_COUNT =
+      Math.clamp(Runtime.getRuntime().maxMemory() / (15 << 20), 8, 32);
 
   /** Number of 64 KiB chunks for responses that cannot get a pooled buffer. */
-  private static final int CHUNK_COUNT = 256;
+  private static final int CHUNK_COUNT = 8 * BUFFER_COUNT;
 
   private FetchApis() {}
 
