@@ -12,6 +12,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
+import io.ottla.http.codec.ProduceBody;
 import io.ottla.http.codec.TransactionParser;
 import io.ottla.http.handler.event.IdempotencyKey;
 import io.ottla.http.handler.event.ProduceQuery;
@@ -115,12 +116,12 @@ public final class TransactionRoutes {
 
   private Reply commit(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    if (request.bodyLengthBytes() > UNTRACKED_BODY_BYTES
-        && !request
-            .memory()
-            .request()
-            .reserve((long) BODY_COPIES * request.bodyLengthBytes(), MEMORY_TIMEOUT)) {
-      throw ProblemException.overloaded().notAppended();
+    if (request.bodyLengthBytes() > UNTRACKED_BODY_BYTES) {
+      long copiesBytes = (long) BODY_COPIES * request.bodyLengthBytes();
+      ProduceBody.requireCapacity(request.memory().request(), copiesBytes);
+      if (!request.memory().request().reserve(copiesBytes, MEMORY_TIMEOUT)) {
+        throw ProblemException.overloaded().notAppended();
+      }
     }
     Fields fields = request.fields(FIELDS);
     Optional<ProducerSequence> producer =

@@ -110,10 +110,9 @@ public final class PostCloudEvents implements RequestHandler {
           Problem.of(
               413, "body_too_large", "CloudEvents in JSON are limited to 4 MiB per request."));
     }
-    if (!request
-        .memory()
-        .request()
-        .reserve((long) BODY_COPIES * request.bodyLengthBytes(), MEMORY_TIMEOUT)) {
+    long copiesBytes = (long) BODY_COPIES * request.bodyLengthBytes();
+    ProduceBody.requireCapacity(request.memory().request(), copiesBytes);
+    if (!request.memory().request().reserve(copiesBytes, MEMORY_TIMEOUT)) {
       throw ProblemException.overloaded().notAppended();
     }
     return parserOf(request, assignsIds).parseJson(isBatch);

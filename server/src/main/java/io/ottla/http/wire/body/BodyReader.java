@@ -50,10 +50,13 @@ public final class BodyReader implements AutoCloseable {
   /**
    * Blocks until the entire body has been read.
    *
-   * @throws ProblemException if the decompressed body exceeds {@code maxBytes} (413), the memory
-   *     pool is exhausted (503), or the body is malformed (400)
+   * @throws ProblemException if the decompressed body exceeds {@code limitBytes} or its owner's
+   *     part of the memory pool (413), the memory pool is exhausted (503), or the body is malformed
+   *     (400)
    */
-  public void read(StreamingRequestBody body, int maxBytes) throws ProblemException {
+  public void read(StreamingRequestBody body, int limitBytes) throws ProblemException {
+    int maxBytes =
+        (int) Math.min(limitBytes, INITIAL_BUFFER_BYTES + memory.requestPool().limitBytes() - 1);
     long contentLength = body.contentLength();
     if (contentLength > maxBytes) {
       throw tooLarge(maxBytes);
