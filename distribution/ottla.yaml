@@ -9,7 +9,7 @@ create_cluster: true
 # Continuous backup and tiered storage. See docs/backup.md for credentials, and for using a directory instead.
 #bucket: s3://example-backups/ottla?region=eu-west-1
 
-# The memory of the whole process. The heap and many limits are derived from it. Default: 1280MiB.
+# The memory of the whole process. The heap and many limits are derived from it. Default: 1280MiB, or less on a small machine.
 #memory: 4GiB
 
 # Kafka listeners use the ports from 9092 upwards. A secured server advertises the first host name of its certificate. Set this to advertise

@@ -13,7 +13,7 @@ x-node: &node
     test: curl -fsS --cacert /var/lib/ottla-certs/ca.pem https://localhost:$$OTTLA_PORT/health/ready
     interval: 5s
     start_period: 2m
-  # The default of the memory setting. If you change this, set OTTLA_MEMORY to the same size.
+  # The server follows a lower limit, down to 400 MiB. For a higher one, set OTTLA_MEMORY to the same size.
   mem_limit: 1280m
   read_only: true
   tmpfs: ["/tmp:exec,mode=1777"]

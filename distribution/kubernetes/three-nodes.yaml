@@ -193,7 +193,7 @@ spec:
           readinessProbe:
             httpGet: {scheme: HTTPS, port: 30443, path: "/health/ready?scope=node"}
             timeoutSeconds: 5
-          # The default of the memory setting. If you change this, set OTTLA_MEMORY to the same size.
+          # The server follows a lower limit, down to 400 MiB. For a higher one, set OTTLA_MEMORY to the same size.
           resources:
             requests: {cpu: 500m, memory: 1280Mi}
             limits: {memory: 1280Mi}

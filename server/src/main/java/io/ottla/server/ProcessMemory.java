@@ -4,28 +4,30 @@ import java.util.Optional;
 
 /**
  * The relation between the {@code memory} setting, which covers the whole process, and the heap:
- * the heap is two thirds of what exceeds 512 MiB. {@code docs/internals/bounds.md} explains the
- * rest. Stateless.
+ * the heap is a third of it below 1 GiB, and otherwise two thirds of what exceeds 512 MiB. {@code
+ * docs/internals/bounds.md} explains the rest. Stateless.
  *
  * <p>The launcher applies the same rule before the JVM starts, and {@code LauncherTest} checks that
  * the two agree.
  */
 final class ProcessMemory {
-  /** The memory outside the heap that a server needs regardless of the heap's size. */
+  /** The memory outside the heap that the standard profile needs with any heap. */
   private static final long FIXED_BYTES = 512L << 20;
 
   private ProcessMemory() {}
 
   /** Returns the maximum heap size for a value of the setting, rounded down to whole MiB. */
   static long heapBytes(long memoryBytes) {
-    long heapMib = ((memoryBytes - FIXED_BYTES) >> 20) * 2 / 3;
+    long heapMib = Math.max(memoryBytes >> 20, ((memoryBytes - FIXED_BYTES) >> 20) * 2) / 3;
     return heapMib << 20;
   }
 
   /** Returns a warning if the machine or container is too small for a process with this heap. */
   static Optional<String> machineWarning(long heapBytes, long machineBytes) {
-    long neededBytes = heapBytes + heapBytes / 2 + FIXED_BYTES;
-    return machineBytes >= neededBytes
+    long neededBytes = Math.min(3 * heapBytes, heapBytes + heapBytes / 2 + FIXED_BYTES);
+    // The JVM rounds an odd heap size up to the next MiB.
+    long fittingBytes = heapBytes(machineBytes);
+    return heapBytes <= fittingBytes + fittingBytes % (2 << 20)
         ? Optional.empty()
         : Optional.of(
             ("the server may run out of memory and be killed under load; add memory or lower the"

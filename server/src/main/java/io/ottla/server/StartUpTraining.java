@@ -21,7 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The training run for the JVM's ahead-of-time cache ({@code -XX:AOTCacheOutput}, JEP 514 and 515).
+ * The training run for the JVM's ahead-of-time cache ({@code -XX:AOTMode=record}, JEP 514 and 515).
  * It sends typical first requests and a short load to a single server, and then to three nodes. The
  * JVM records the loaded classes and method profiles, which speed up later server startups.
  */
@@ -34,6 +34,9 @@ public final class StartUpTraining {
 
   /** The duration of each load phase. Durations of 6 s and 12 s gave no further speedup. */
   private static final Duration LOAD_DURATION = Duration.ofSeconds(1);
+
+  /** Omits the load and the nodes, so that the cache can be created in the smallest memory. */
+  private static final boolean IS_BRIEF = Boolean.getBoolean("ottla.training.brief");
 
   private static final Pattern KAFKA_PORT = Pattern.compile("\"kafka_port\":(\\d+)");
 
@@ -74,7 +77,9 @@ public final class StartUpTraining {
       Logging.install(configuration);
       runOnce(configuration, true);
       runOnce(configuration, false); // restart to exercise recovery
-      runNodes(directory);
+      if (!IS_BRIEF) {
+        runNodes(directory);
+      }
     } finally {
       new SystemDisk().deleteTree(directory);
     }
@@ -129,7 +134,7 @@ public final class StartUpTraining {
       post(client, url, "events", "{\"topic\":\"t\",\"events\":[{\"value\":\"x\"},{\"value\":1}]}");
       get(client, url, "events?topic=t&partition=0&offset=0");
       get(client, url, "topic/t");
-      if (isFirstRun) {
+      if (isFirstRun && !IS_BRIEF) {
         generateLoad(client, url, "created-on-first-use");
       }
       get(client, url, "health/live");

@@ -197,10 +197,10 @@ final class Wiring {
 
   private static void warnAboutMemory(Configuration configuration) {
     long heapBytes = Runtime.getRuntime().maxMemory();
-    configuration
-        .find(Settings.MEMORY)
-        .flatMap(memoryBytes -> ProcessMemory.settingWarning(heapBytes, memoryBytes))
-        .ifPresent(warning -> LOG.warn("{}", warning));
+    if (!configuration.isDefault(Settings.MEMORY)) {
+      ProcessMemory.settingWarning(heapBytes, configuration.get(Settings.MEMORY))
+          .ifPresent(warning -> LOG.warn("{}", warning));
+    }
     if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
       ProcessMemory.machineWarning(heapBytes, system.getTotalMemorySize())
           .ifPresent(warning -> LOG.warn("{}", warning));

@@ -27,20 +27,29 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the {@code ./ottla} launcher, with shell scripts as stubs for Java and Maven. */
 class LauncherTest {
-  /** A script that hangs and has a child process, as the JVM has while it writes its AOT cache. */
+  /** A script that hangs and has a child process, as Maven may have. */
   private static final String HANGING_SCRIPT =
       "/bin/sleep 600 & echo $$ $! >\"$WORK/pids.new\"; mv \"$WORK/pids.new\" \"$WORK/pids\"; wait";
+
+  private static final String CACHE_SCRIPT =
+      "for a; do case $a in *AOTCache=*) echo \"$*\" >\"${a#*=}\";; esac; done";
 
   /** The root of the installation or checkout. Its name has a space. */
   private Path workDirectory;
 
   private final List<ProcessHandle> startedProcesses = new ArrayList<>();
   private Path bin;
+  private Path kernelFiles;
 
   @BeforeEach
   void install(@TempDir Path temporary) throws IOException {
     workDirectory = Files.createDirectory(temporary.toRealPath().resolve("work directory"));
-    Files.copy(Path.of("../ottla"), workDirectory.resolve("ottla"));
+    // The launcher reads the kernel's files from a test's directory, where none exists by default.
+    kernelFiles = temporary;
+    Files.writeString(
+        workDirectory.resolve("ottla"),
+        Files.readString(Path.of("../ottla"))
+            .replaceAll("/proc/|/sys/fs/", "'" + temporary + "'$0"));
     Files.createFile(
         Files.createDirectory(workDirectory.resolve("lib")).resolve("ottla-server-1.jar"));
     Files.createDirectory(workDirectory.resolve("tmp"));
@@ -60,8 +69,7 @@ class LauncherTest {
   }
 
   private void stubAotTraining(String body) throws IOException {
-    stubProgram(
-        "java", "case \"$*\" in *AOTCacheOutput*) " + body + ";; *) echo \"ran $*\";; esac");
+    stubProgram("java", "case \"$*\" in *AOTMode*) " + body + ";; *) echo \"ran $*\";; esac");
   }
 
   private Process serve(Map<String, String> environment) throws IOException {
@@ -225,15 +233,16 @@ class LauncherTest {
 
   @Test
   void backupCommandsRejectAnInvalidMemorySetting() throws IOException, InterruptedException {
-    assertThat(awaitOutput(launch("backup", Map.of("OTTLA_MEMORY", "512MiB"))))
-        .contains("from 704MiB")
+    assertThat(awaitOutput(launch("backup", Map.of("OTTLA_MEMORY", "399MiB"))))
+        .contains("from 400MiB")
         .doesNotContain("ran ");
   }
 
   @ParameterizedTest
   @CsvSource({
     "'', 512",
-    "704MiB, 128",
+    "400MiB, 133",
+    "1023MiB, 341",
     "01GiB, 341",
     "2097152KiB, 1024",
     "5368709121B, 3072",
@@ -250,6 +259,71 @@ class LauncherTest {
   }
 
   @Test
+  void memorySelectsTheCollectorAndTheCompiler() throws Exception {
+    String[] small = {"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"};
+
+    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "1023MiB")))).contains(small);
+    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "1GiB")))).doesNotContain(small);
+    assertThat(
+            awaitOutput(serve(Map.of("OTTLA_MEMORY", "400MiB", "OTTLA_JAVA_OPTS", "-XX:+UseG1GC"))))
+        .doesNotContain("Serial");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "8192, 0::/, memory.max, max, 1280",
+    "8192, 0::/, memory.max, 4294967296, 1280",
+    "8192, 0::/, memory.max, 536870912, 512",
+    "8192, 0::/, memory.max, 268435456, 400",
+    "8192, 0::/slice/unit, slice/unit/memory.max, 536870912, 512",
+    "8192, 0::/slice/unit, slice/memory.max, 536870912, 512",
+    "8192, 0::/slice/unit, other/memory.max, 536870912, 1280",
+    "8192, 4:memory:/docker/id, memory/memory.limit_in_bytes, 536870912, 512",
+    "8192, 4:memory:/, memory/memory.limit_in_bytes, 9223372036854771712, 1280",
+    "960, 0::/, memory.max, 1073741824, 832",
+    "470, 0::/, memory.max, max, 400"
+  })
+  void defaultMemoryFollowsTheLowestLimit(
+      int machineMib, String group, String file, String limit, int expectedMib) throws Exception {
+    writeKernelFile("proc/meminfo", "MemTotal:   " + machineMib * 1024 + " kB\nMemFree: 1 kB");
+    writeKernelFile("proc/self/cgroup", "1:cpu,cpuacct:/other\n" + group);
+    writeKernelFile("sys/fs/cgroup/" + file, limit);
+
+    assertThat(awaitOutput(launch("config", Map.of())))
+        .contains("-Dottla.default.memory=" + expectedMib + "MiB ");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"serve", "recover", "backup"})
+  void heapFollowsASmallMachineUnlessMemoryIsSet(String command) throws Exception {
+    writeKernelFile("proc/meminfo", "MemTotal: 480000 kB");
+
+    assertThat(awaitOutput(launch(command, Map.of()))).containsPattern("-Xmx133m (?!.*-Xmx)");
+    assertThat(awaitOutput(launch(command, Map.of("OTTLA_MEMORY", "2GiB")))).contains("-Xmx1024m");
+  }
+
+  private void writeKernelFile(String name, String text) throws IOException {
+    Path file = kernelFiles.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, text + "\n");
+  }
+
+  @Test
+  void smallProfileTrainsBrieflyUnlessTheFullCacheExists() throws Exception {
+    Files.setLastModifiedTime(
+        workDirectory.resolve("lib/ottla-server-1.jar"), FileTime.fromMillis(0));
+    stubAotTraining(CACHE_SCRIPT);
+    Map<String, String> small = Map.of("OTTLA_MEMORY", "400MiB");
+
+    assertThat(awaitOutput(serve(small))).contains("preparing Java", "/server-small-1.aot");
+    assertThat(awaitOutput(serve(Map.of()))).contains("preparing Java", "/server-1.aot");
+    assertThat(awaitOutput(serve(small))).contains("/server-1.aot").doesNotContain("preparing");
+
+    assertThat(workDirectory.resolve("cache/server-small-1.aot")).content().contains("brief=true");
+    assertThat(workDirectory.resolve("cache/server-1.aot")).content().doesNotContain("brief=true");
+  }
+
+  @Test
   void memoryOutsideTheHeapIsBounded() throws IOException, InterruptedException {
     Path file = Files.writeString(workDirectory.resolve("ottla.yaml"), "port: 1\nmemory: '2GiB'\n");
 
@@ -263,11 +337,11 @@ class LauncherTest {
 
   @Test
   void memoryBelowTheMinimumIsLeftToTheServerToReject() throws IOException, InterruptedException {
-    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "703MiB"))))
+    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "399MiB"))))
         .contains("ran ")
         .doesNotContain("-Xms");
-    assertThatThrownBy(() -> TestConfigurations.of("--memory", "703MiB"))
-        .hasMessageContaining("from 704MiB");
+    assertThatThrownBy(() -> TestConfigurations.of("--memory", "399MiB"))
+        .hasMessageContaining("from 400MiB");
   }
 
   @Test
@@ -322,7 +396,7 @@ class LauncherTest {
   void checkoutUsesAotCacheOnlyOnRequestAndUntilJarsChange()
       throws IOException, InterruptedException {
     createBuiltCheckout();
-    stubAotTraining("for a; do case $a in *AOTCacheOutput*) echo cache >\"${a#*=}\";; esac; done");
+    stubAotTraining(CACHE_SCRIPT);
     assertThat(awaitOutput(serve(Map.of()))).contains("ran ").doesNotContain("AOTCache");
 
     assertThat(awaitOutput(createStartUpCache())).contains("creating");

@@ -33,10 +33,17 @@ class ProcessMemoryTest {
   @Test
   void machineWithLessThanTheSettingGetsAWarning() {
     assertThat(ProcessMemory.machineWarning(DEFAULT_HEAP_BYTES, DEFAULT_MEMORY_BYTES)).isEmpty();
-    assertThat(ProcessMemory.machineWarning(DEFAULT_HEAP_BYTES, DEFAULT_MEMORY_BYTES - 1))
+    assertThat(ProcessMemory.machineWarning(DEFAULT_HEAP_BYTES, DEFAULT_MEMORY_BYTES - (3 << 20)))
         .get()
         .asString()
         .contains("neededBytes=" + DEFAULT_MEMORY_BYTES);
+  }
+
+  @Test
+  void heapThatTheJvmHasRoundedUpGetsNoWarning() {
+    assertThat(ProcessMemory.machineWarning(134L << 20, 400L << 20)).isEmpty();
+    assertThat(ProcessMemory.machineWarning(342L << 20, 1024L << 20)).isEmpty();
+    assertThat(ProcessMemory.machineWarning(134L << 20, 384L << 20)).isPresent();
   }
 
   @Test

@@ -19,7 +19,7 @@ import java.time.Duration;
  *     that a flush does not change the file size. Large increments waste writes on zeros that are
  *     soon overwritten
  * @param checkpointIntervalBytes the number of journal bytes that triggers a checkpoint; bounds
- *     replay at startup
+ *     replay at startup. A small heap has smaller checkpoints, and so takes them more often
  * @param checkpointInterval the time after which a checkpoint is taken if any entry was applied;
  *     bounds replay for low-traffic groups. A checkpoint that is larger than those entries is
  *     deferred
@@ -65,7 +65,7 @@ public record ReplicationSettings(
         Duration.ofMillis(300),
         8 * MIB,
         MIB / 2,
-        64 * MIB,
+        Math.min(64 * MIB, Runtime.getRuntime().maxMemory() / 8),
         Duration.ofSeconds(30),
         512 * MIB,
         100_000,
@@ -116,9 +116,9 @@ public record ReplicationSettings(
 
   /**
    * Returns the size at which this process rolls a journal segment. Ratis keeps the entries of the
-   * open segment and of one or two closed ones on the heap. The replicas of a process share new
-   * entries, but each has its own copy of those that it reads from disk, as in the replay at
-   * startup.
+   * open segment on the heap, and those of a closed one until they are applied and replicated. The
+   * replicas of a process share new entries, but each has its own copy of those that it reads from
+   * disk, as in the replay at startup.
    */
   public long maxJournalSegmentBytes() {
     return Math.min(journalSegmentBytes, Runtime.getRuntime().maxMemory() / 64);

@@ -46,6 +46,10 @@ public final class Configuration {
           .map(text -> RawSettingValue.of(DEFAULT_ORIGIN, List.of(text)))
           .ifPresent(raw -> configuration.put(setting, raw, errors));
     }
+    // The launcher lowers this default to the limit of the container or machine.
+    Optional.ofNullable(System.getProperty("ottla.default.memory"))
+        .map(text -> RawSettingValue.of(DEFAULT_ORIGIN, List.of(text)))
+        .ifPresent(raw -> configuration.put(Settings.MEMORY, raw, errors));
     Optional<Path> file = SettingFlags.configFile(flags, environment);
     if (file.isPresent()) {
       configuration.putAll(ConfigurationFile.read(file.get(), errors), errors);
@@ -67,7 +71,7 @@ public final class Configuration {
   private void applyDevDefaults(List<String> errors) {
     for (Setting<Boolean> setting :
         List.of(Settings.CREATE_CLUSTER, Settings.KAFKA_AUTO_CREATE_TOPICS, Settings.INSECURE)) {
-      if (origin(setting).equals(Optional.of(DEFAULT_ORIGIN))) {
+      if (isDefault(setting)) {
         put(setting, RawSettingValue.of(DEV_ORIGIN, List.of("true")), errors);
       }
     }
@@ -110,7 +114,7 @@ public final class Configuration {
    */
   public Configuration withDataDirectory(Path directory, String flag)
       throws InvalidConfigurationException {
-    if (!origin(Settings.DATA_DIR).equals(Optional.of(DEFAULT_ORIGIN))) {
+    if (!isDefault(Settings.DATA_DIR)) {
       throw invalidValue(Settings.DATA_DIR, "cannot be combined with " + flag);
     }
     Configuration copy = new Configuration();
@@ -128,6 +132,11 @@ public final class Configuration {
   @SuppressWarnings("unchecked") // the value was parsed by this setting's type
   public <T> Optional<T> find(Setting<T> setting) {
     return Optional.ofNullable(values.get(setting)).map(value -> (T) value.parsed());
+  }
+
+  /** Returns whether a setting has its default because nothing has set it. */
+  public boolean isDefault(Setting<?> setting) {
+    return origin(setting).equals(Optional.of(DEFAULT_ORIGIN));
   }
 
   /** Returns whether clients must authenticate, with a token, a JWT or a certificate. */

@@ -412,13 +412,14 @@ public final class Settings {
           "The disk space for caching segments that are read from the bucket.");
 
   public static final Setting<Long> MEMORY =
-      defineOptional(
+      define(
           "memory",
           STABLE,
-          ValueType.size("704MiB", "64TiB"),
-          "The memory of the whole process, such as its container's limit. Two thirds of what"
-              + " exceeds 512MiB is the heap, from which many limits are derived. Default:"
-              + " 1280MiB.");
+          ValueType.size("400MiB", "64TiB"),
+          "1280MiB",
+          "The memory of the whole process, from which the heap and many limits are derived. Less"
+              + " than 1GiB selects the small profile. A smaller container or machine lowers the"
+              + " default.");
 
   public static final Setting<LogLevel> LOG_LEVEL =
       define(
