@@ -15,6 +15,7 @@ for_each_step() {
   "$step" tests-http "${tests[@]}" -Dtest='io/ottla/http/**/*Test'
   "$step" tests-other "${tests[@]}" -Dtest='*Test,!io/ottla/replication/**,!io/ottla/cluster/**,!io/ottla/http/**,!MinioStoreTest,!ProtocDifferentialTest,!AvailabilityTest'
   "$step" availability "${tests[@]}" -Dtest=AvailabilityTest
+  "$step" availability-small "${tests[@]}" -Dtest=AvailabilityTest -Dottla.small=true
   "$step" tests-cli "${tests[@]}" -Dit.test='io/ottla/cli/*IT'
   "$step" tests-system "${tests[@]}" -Dit.test='io/ottla/system/*IT,!ScaleOutIT,!AgeingIT'
   "$step" tests-consumers "${tests[@]}" -Dit.test='io/ottla/system/client/*IT,io/ottla/system/groups/*IT,io/ottla/system/queue/*IT'

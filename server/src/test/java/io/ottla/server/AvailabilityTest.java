@@ -12,6 +12,7 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.SmallestMemory;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.net.URI;
@@ -35,11 +36,13 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs every {@link Attack} against a server process with the default heap, while another owner
  * publishes and reads. {@code -Dottla.attacks=REGEX} selects attacks by name, and {@code
- * -Dottla.attackers=N} sets how many clients send each kind of request.
+ * -Dottla.attackers=N} sets how many clients send each kind of request. {@code -Dottla.small=true}
+ * gives the server the smallest {@code memory}, within which it must stay.
  */
 @Tag("soak")
 class AvailabilityTest {
   private static final int CLIENTS = Integer.getInteger("ottla.attackers", TestScale.of(3, 16));
+  private static final boolean IS_SMALL = Boolean.getBoolean("ottla.small");
   private static final int VALUE_BYTES = 900_000;
   private static final String VICTIM_TOPIC = "theirs";
 
@@ -86,6 +89,9 @@ class AvailabilityTest {
           failures.add(attack.name() + ": " + e);
         }
         assertLogIsClean(server, attack.name());
+        if (IS_SMALL) {
+          SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
+        }
       }
       assertThat(failures).isEmpty();
     }
@@ -173,7 +179,10 @@ class AvailabilityTest {
                 "--token-file=tokens.json"),
             directory,
             directory.resolve("server.log"));
-    ServerProcess server = ServerProcess.start(command, HangTimeout.DURATION);
+    ServerProcess server =
+        ServerProcess.start(
+            IS_SMALL ? SmallestMemory.apply(command, Path.of("..")) : command,
+            HangTimeout.DURATION);
     server.killAtExit();
     return server;
   }

@@ -6,9 +6,9 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.ServerMemory;
 import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.SmallestMemory;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -22,14 +22,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Stores much more than the smallest heap holds, and checks that the live heap does not follow.
+ * Stores much more than the smallest {@code memory} holds, and checks that the live heap does not
+ * follow, and that the process stays within the setting.
  *
  * <p>Each round adds one batch to each of 400 partitions. A batch is slightly larger than the index
  * interval, which gives the most index entries. Half of the partitions keep one large segment. The
  * others have many small ones, and either a queue or compaction.
  */
 class AgeingIT {
-  private static final List<String> SMALLEST_HEAP = List.of("-Xmx128m");
   private static final Map<String, Integer> PARTITIONS =
       Map.of("large", 200, "jobs", 190, "compacted", 10);
   private static final byte[] VALUE =
@@ -98,7 +98,7 @@ class AgeingIT {
   }
 
   private void start() throws Exception {
-    server = new TestServer(directory).start(List.of(), SMALLEST_HEAP);
+    server = new TestServer(directory).startWithSmallestMemory();
     api = new Api(server.url());
     TestServer.awaitReady(server, api);
   }
@@ -192,6 +192,7 @@ class AgeingIT {
   }
 
   private void killAndCheckThatNothingIsLost() throws Exception {
+    SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
     server.kill();
     api.close();
     start();
@@ -206,5 +207,6 @@ class AgeingIT {
         api.get("/events?topic=large&partition=0&max_events=1&offset=" + rounds / 2).expect(200);
     assertThat(middle.at("/events/0/offset").asLong()).isEqualTo(rounds / 2);
     acceptJobs();
+    SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
   }
 }

@@ -13,6 +13,7 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LineStream;
 import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.SmallestMemory;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -47,7 +48,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Gives every kind of reader events whose JSON is far larger than their stored form. The server has
- * the smallest heap, and exits when that is full.
+ * the smallest {@code memory}, and must stay within it.
  */
 @Tag("soak")
 @Execution(ExecutionMode.SAME_THREAD)
@@ -73,7 +74,6 @@ class HostileEventsIT {
 
   @TempDir private Path directory;
   private HttpServer endpoint;
-  private ServerProcess.Command command;
   private ServerProcess server;
   private String adminToken;
   private String readToken;
@@ -93,15 +93,6 @@ class HostileEventsIT {
     adminToken = tokens.create("admin", Permissions.ALL, Optional.empty()).secret().reveal();
     Path config = directory.resolve("ottla.yaml");
     Files.writeString(config, "filters:\n  all: " + FILTER + "\n");
-    var base =
-        new TestServer(directory)
-            .command("--port", "0", "--kafka-port", "0", "--data-dir", directory + "/data")
-            .withArguments("--token-file", tokenFile.toString(), "--config", config.toString());
-    List<String> options = new ArrayList<>(base.jvmOptions());
-    options.addAll(List.of("-Xms128m", "-Xmx128m", "-XX:+ExitOnOutOfMemoryError"));
-    command =
-        new ServerProcess.Command(
-            base.classPath(), options, base.arguments(), directory, base.log());
     launch();
     api.post("/cluster", Api.object().put("name", "main").put("num_brokers", 1)).expect(201);
     ObjectNode grant = Api.object().put("name", "end-user");
@@ -126,7 +117,9 @@ class HostileEventsIT {
   }
 
   private void launch() throws Exception {
-    server = ServerProcess.start(command, HangTimeout.DURATION);
+    server =
+        new TestServer(directory)
+            .startWithSmallestMemory("--token-file", "tokens.json", "--config", "ottla.yaml");
     server.killAtExit();
     api = new Api(urlWith(adminToken), HangTimeout.DURATION);
     TestServer.awaitReady(server, api);
@@ -137,16 +130,19 @@ class HostileEventsIT {
   }
 
   private void restart() throws Exception {
+    SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
     assertThat(server.kill()).as("exit code").isEqualTo(137);
     api.close();
     launch();
   }
 
   @AfterEach
-  void stop() {
+  void stop() throws IOException {
     endpoint.stop(0);
     api.close();
-    server.close();
+    try (var _ = server) {
+      SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
+    }
   }
 
   @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.ServerMemory;
 import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.SmallestMemory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -23,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -33,8 +35,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Sends hostile schemas and values to a server that has the default heap, and exits when it is
- * full. Single quotes stand for double quotes.
+ * Sends hostile schemas and values to a server that has the smallest {@code memory}, and must stay
+ * within it. Single quotes stand for double quotes.
  */
 @Tag("soak")
 @Execution(ExecutionMode.SAME_THREAD)
@@ -47,9 +49,14 @@ class HostileSchemasIT {
 
   @BeforeAll
   static void start() throws Exception {
-    server = new TestServer(directory).start(List.of(), List.of("-XX:+ExitOnOutOfMemoryError"));
+    server = new TestServer(directory).startWithSmallestMemory();
     api = new Api(server.url(), Duration.ofMinutes(3));
     api.post("/cluster", Api.object().put("name", "c1").put("num_brokers", 1)).expect(201);
+  }
+
+  @AfterEach
+  void checkMemory() throws Exception {
+    SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
   }
 
   @Test

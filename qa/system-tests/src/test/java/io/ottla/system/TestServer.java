@@ -4,6 +4,7 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.SmallestMemory;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -65,6 +66,16 @@ public record TestServer(Path directory) {
     return ServerProcess.start(
         new ServerProcess.Command(
             launcher, base.classPath(), options, base.arguments(), directory, base.log()),
+        HangTimeout.DURATION);
+  }
+
+  /** Starts the server on a free port with {@link SmallestMemory}, and any further arguments. */
+  public ServerProcess startWithSmallestMemory(String... arguments)
+      throws IOException, InterruptedException {
+    var base =
+        command("--port", "0", "--kafka-port", "0", "--data-dir", dataDirectory().toString());
+    return ServerProcess.start(
+        SmallestMemory.apply(base.withArguments(arguments), Path.of("../..")),
         HangTimeout.DURATION);
   }
 

@@ -53,8 +53,10 @@ public final class RouteAttacks {
   /** Creates what the samples name, with events and a schema that make responses large. */
   public static void prepare(Api admin, Api worker) throws IOException, InterruptedException {
     String event = "{\"partition\":0,\"value\":\"" + "v".repeat(1_000_000) + "\"}";
-    String events = (event + ",").repeat(14) + event;
-    create(admin, "/events", "{\"topic\":\"mine\",\"events\":[" + events + "]}");
+    String events = (event + ",").repeat(4) + event;
+    for (int batch = 0; batch < 3; batch++) {
+      create(admin, "/events", "{\"topic\":\"mine\",\"events\":[" + events + "]}");
+    }
     create(worker, "/queue", "{\"name\":\"mine-queue\",\"topics\":[\"mine\"],\"lease_ms\":1000}");
     create(
         admin,
