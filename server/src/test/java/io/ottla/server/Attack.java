@@ -8,6 +8,9 @@ public interface Attack {
   /** The topic that attackers may use. Their groups and transactional ids start with its name. */
   String TOPIC = "mine";
 
+  /** Whether the server has the smallest {@code memory} instead of the default heap. */
+  boolean IS_SMALL = Boolean.getBoolean("ottla.small");
+
   /**
    * The server to attack.
    *

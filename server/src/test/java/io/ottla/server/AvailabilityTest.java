@@ -42,7 +42,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 class AvailabilityTest {
   private static final int CLIENTS = Integer.getInteger("ottla.attackers", TestScale.of(3, 16));
-  private static final boolean IS_SMALL = Boolean.getBoolean("ottla.small");
   private static final int VALUE_BYTES = 900_000;
   private static final String VICTIM_TOPIC = "theirs";
 
@@ -89,7 +88,7 @@ class AvailabilityTest {
           failures.add(attack.name() + ": " + e);
         }
         assertLogIsClean(server, attack.name());
-        if (IS_SMALL) {
+        if (Attack.IS_SMALL) {
           SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
         }
       }
@@ -181,7 +180,7 @@ class AvailabilityTest {
             directory.resolve("server.log"));
     ServerProcess server =
         ServerProcess.start(
-            IS_SMALL ? SmallestMemory.apply(command, Path.of("..")) : command,
+            Attack.IS_SMALL ? SmallestMemory.apply(command, Path.of("..")) : command,
             HangTimeout.DURATION);
     server.killAtExit();
     return server;

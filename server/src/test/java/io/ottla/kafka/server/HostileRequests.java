@@ -3,6 +3,7 @@ package io.ottla.kafka.server;
 import static io.ottla.server.Attack.TOPIC;
 
 import io.ottla.kafka.server.SampleRequests.ApiCase;
+import io.ottla.server.Attack;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,8 +25,8 @@ import org.apache.kafka.common.protocol.types.Type;
  * are equal or have colliding hash codes. Used by one thread.
  */
 final class HostileRequests {
-  /** Nearly all that the weakest owner may send with the default heap. */
-  private static final int ACCEPTED_ELEMENTS = 15_000;
+  /** Nearly all that the weakest owner may send with the smallest or the default heap. */
+  private static final int ACCEPTED_ELEMENTS = Attack.IS_SMALL ? 3_300 : 15_000;
 
   /** These have the same hash code, and so do all sequences of the same number of them. */
   private static final List<String> COLLIDING_TEXTS = List.of("an", "bO", "c0");
