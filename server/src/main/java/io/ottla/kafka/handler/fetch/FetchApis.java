@@ -20,12 +20,7 @@ public final class FetchApis {
   public static List<Api<?>> all() {
     return List.of(
         // A fetch confirms leadership itself, after it has waited for records.
-        Api.of(
-            ApiKeys.FETCH,
-            4,
-            18,
-            Api.LARGE_REQUEST_BYTES,
-            new Fetch(new ReadBufferPool(BUFFER_COUNT, CHUNK_COUNT))),
+        Api.of(ApiKeys.FETCH, 4, 18, new Fetch(new ReadBufferPool(BUFFER_COUNT, CHUNK_COUNT))),
         Api.ofRead(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsets()),
         Api.ofListing(ApiKeys.DESCRIBE_PRODUCERS, 0, 0, new ProducerStates()),
         Api.ofRead(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, new OffsetForLeaderEpoch()));
