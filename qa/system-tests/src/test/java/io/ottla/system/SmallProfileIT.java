@@ -103,6 +103,17 @@ class SmallProfileIT {
     }
   }
 
+  @Test
+  void lineThatCanNeverFitTheRequestMemoryIsSkipped() throws Exception {
+    byte[] lines =
+        ("{\"value\":\"" + "x".repeat(7_000_000) + "\"}\n{\"value\":1}\n").getBytes(UTF_8);
+
+    JsonNode result =
+        api.post("/events?topic=t&on_error=skip", "application/x-ndjson", lines).expect(201);
+
+    assertThat(result.get("count").asInt()).isOne();
+  }
+
   private Void publishJobs() throws Exception {
     for (int job = 0; job < JOBS / PUBLISHERS; job++) {
       dueJobs.acquire();

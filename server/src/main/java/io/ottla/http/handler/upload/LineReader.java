@@ -34,6 +34,7 @@ final class LineReader implements Runnable {
   /** The maximum line length. A record is at most 3 MiB, and base64 adds a third. */
   static final int MAX_LINE_BYTES = 8 * 1024 * 1024;
 
+  private static final int MIB = 1024 * 1024;
   private static final int INITIAL_BUFFER_BYTES = 16 * 1024;
   private static final int TARGET_BUFFER_BYTES = 256 * 1024;
   private static final int MAX_EVENTS_PER_FLUSH = 1024;
@@ -55,6 +56,7 @@ final class LineReader implements Runnable {
   private final SkippedLines skipped;
   private final UploadChunks chunks;
   private final MemoryReservation memory;
+  private final int maxLineBytes;
 
   private byte[] buffer = new byte[INITIAL_BUFFER_BYTES];
 
@@ -91,6 +93,16 @@ final class LineReader implements Runnable {
     this.skipped = skipped;
     this.chunks = chunks;
     this.memory = memory;
+    this.maxLineBytes = maxLineBytes(memory);
+  }
+
+  /** A line must fit twice while its buffer grows. Otherwise, its client would retry it forever. */
+  private static int maxLineBytes(MemoryReservation memory) {
+    int bytes = MAX_LINE_BYTES;
+    while (bytes > MIB && memory.wouldExceedCapacity(2L * bytes + TARGET_BUFFER_BYTES)) {
+      bytes -= MIB;
+    }
+    return bytes;
   }
 
   @Override
@@ -147,7 +159,7 @@ final class LineReader implements Runnable {
       scanPosition = lineStart;
       lineIndex++;
     }
-    if (!isDroppingLine && limit - lineStart > MAX_LINE_BYTES) {
+    if (!isDroppingLine && limit - lineStart > maxLineBytes) {
       skipOrThrow(lineTooLong());
       isDroppingLine = true;
     }
@@ -192,7 +204,7 @@ final class LineReader implements Runnable {
 
   private @Nullable Event parseOrSkip(int from, int to) throws InvalidJsonException {
     try {
-      if (to - from > MAX_LINE_BYTES) {
+      if (to - from > maxLineBytes) {
         throw lineTooLong();
       }
       return parser.parse(buffer, from, to);
@@ -208,11 +220,11 @@ final class LineReader implements Runnable {
     }
   }
 
-  private static InvalidJsonException lineTooLong() {
+  private InvalidJsonException lineTooLong() {
     return new InvalidJsonException(
         ServiceError.of(
             ErrorCode.RECORD_TOO_LARGE,
-            "The line exceeds the limit of " + MAX_LINE_BYTES / (1024 * 1024) + " MiB."));
+            "The line exceeds the limit of " + maxLineBytes / MIB + " MiB."));
   }
 
   private void flushEvents() throws InterruptedException {
@@ -242,7 +254,7 @@ final class LineReader implements Runnable {
     int newCapacity =
         Math.max(
             Math.min(2 * buffer.length, TARGET_BUFFER_BYTES),
-            tailBytes > TARGET_BUFFER_BYTES / 2 ? Math.min(2 * tailBytes, MAX_LINE_BYTES + 2) : 0);
+            tailBytes > TARGET_BUFFER_BYTES / 2 ? Math.min(2 * tailBytes, maxLineBytes + 2) : 0);
     if (!memory.tryReserve(newCapacity)) {
       chunks.awaitIdle();
       if (!chunks.isIdle()) {
