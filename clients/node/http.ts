@@ -71,15 +71,27 @@ async function createSender(proxy: URL | undefined): Promise<Sender> {
 async function exchange(request: ClientRequest, body: string | undefined): Promise<Reply> {
   // Node would send the body of a DELETE without its length.
   if (body !== undefined) request.setHeader('Content-Length', Buffer.byteLength(body));
+  request.setHeader('Accept-Encoding', 'gzip');
   request.once('socket', (socket) => {
     if (!request.reusedSocket) socket.once('encrypted' in socket ? 'secureConnect' : 'connect', startConnectTimer(request));
   });
-  const response = await new Promise<IncomingMessage>((resolve, reject) => request.on('response', resolve).on('error', reject).end(body));
-  let text = '';
-  for await (const chunk of response.setEncoding('utf8')) text += chunk;
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    // Node reports no error if it closes the connection because of a status 101.
+    request.on('close', () => reject(new Error('the connection was closed without a response')));
+    request.on('response', resolve).on('error', reject).end(body);
+  });
+  const chunks: Buffer[] = [];
+  for await (const chunk of response) chunks.push(chunk);
+  const bytes = Buffer.concat(chunks);
+  const text = String(response.headers['content-encoding'] === 'gzip' && bytes.length > 0 ? await gunzip(bytes) : bytes);
   // A gateway may respond without reading the rest of the body.
   if (!request.writableFinished) request.destroy();
   return { status: response.statusCode!, headers: response.headers, text };
+}
+
+async function gunzip(bytes: Buffer): Promise<Buffer> {
+  const zlib = await import('node:zlib');
+  return new Promise((resolve, reject) => zlib.gunzip(bytes, (error, result) => (error ? reject(error) : resolve(result))));
 }
 
 function openTunnel(request: ClientRequest): Promise<Duplex> {

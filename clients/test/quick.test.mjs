@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { gzipSync } from 'node:zlib';
 import { Ottla } from 'ottla';
 import * as testing from 'ottla/testing';
 
@@ -83,6 +84,18 @@ describe('the table of retries.md', () => {
 });
 
 describe('retries', () => {
+  it('follow a switch of protocols, and end at a compressed response', async (t) => {
+    const { ottla, requests } = await startStub(t, (request, index) => {
+      if (index === 0) return { status: 101, headers: { Connection: 'Upgrade', Upgrade: 'websocket' } };
+      const { status, headers, body } = stored(request);
+      return { status, headers: { ...headers, 'Content-Encoding': 'gzip' }, body: gzipSync(body) };
+    });
+
+    await ottla.publish('t', { value: 1 });
+
+    assert.deepEqual(requests.map(({ headers }) => headers['accept-encoding']), ['gzip', 'gzip']);
+  });
+
   it('each change of the cause is logged once', async (t) => {
     const replies = [gatewayError(), gatewayError(), gatewayError(521)];
     const { ottla, warnings } = await startStub(t, (request) => replies.shift() ?? stored(request));
