@@ -5,7 +5,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Makes the long polls of one node pass their read barriers together.
+ * Makes the long polls of one node and topic pass their read barriers together.
  *
  * <p>A read can only use a barrier that started after it arrived. The clients that one event has
  * woken return one after another, so most of them just miss the barrier in flight and need another.

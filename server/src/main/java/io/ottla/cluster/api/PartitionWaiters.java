@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The registry of readers that are waiting for new records in a cluster's partitions.
@@ -21,14 +22,22 @@ import java.util.function.Predicate;
  * <p>Thread-safe. No lock is held while waiters are woken.
  */
 public final class PartitionWaiters {
+  private static final int PACER_COUNT = 256;
+
   private final ConcurrentHashMap<PartitionId, Set<Waiter>> waitersByPartition =
       new ConcurrentHashMap<>();
-  private final LongPollPacer pacer = new LongPollPacer(System::nanoTime, Thread::sleep);
+  private final List<LongPollPacer> pacers =
+      Stream.generate(() -> new LongPollPacer(System::nanoTime, Thread::sleep))
+          .limit(PACER_COUNT)
+          .toList();
   private volatile boolean isShutDown;
 
-  /** Returns the pacer of the cluster's long polls, which only a multi-node deployment needs. */
-  public LongPollPacer pacer() {
-    return pacer;
+  /**
+   * Returns the pacer of a topic's long polls, which only a multi-node deployment needs. Few other
+   * topics share it.
+   */
+  public LongPollPacer pacer(UUID topicId) {
+    return pacers.get(Math.floorMod(topicId.hashCode(), PACER_COUNT));
   }
 
   /** Registers a waiter for the given partitions. The caller must close it. */

@@ -228,7 +228,7 @@ public final class PartitionTailer implements AutoCloseable {
   private Optional<ServiceResult<FetchResult>> tryReadPaced() throws InterruptedException {
     var position =
         Map.of(new TopicPartition(topic.id(), request.partition()), nextOffset.orElseThrow());
-    LongPollPacer pacer = cluster.waiters().pacer();
+    LongPollPacer pacer = cluster.waiters().pacer(topic.id());
     return pacer.pace(
         request.limits().maxWait(),
         request.limits().maxEvents(),

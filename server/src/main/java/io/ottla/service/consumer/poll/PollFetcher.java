@@ -136,7 +136,7 @@ final class PollFetcher {
     if (!cluster.isMultiNode() || positions.isEmpty()) {
       return fetch();
     }
-    LongPollPacer pacer = cluster.waiters().pacer();
+    LongPollPacer pacer = cluster.waiters().pacer(positions.keySet().iterator().next().topicId());
     return pacer.pace(
         limits.maxWait(),
         limits.maxEvents(),
