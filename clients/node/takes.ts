@@ -11,10 +11,10 @@ type Batch<T> = { finished: Lease[]; response: Promise<TakeResponse<T> | undefin
 /** Short, because the response reports lost leases, and other loops may be waiting for it. */
 const ACCEPTING_POLL_MS = 2000;
 
-/** Below the usual timeouts of gateways. */
-const IDLE_POLL_MS = 10_000;
+/** Below the deadline of a stop, so that only an unanswered poll is aborted. */
+const IDLE_POLL_MS = 7000;
 
-/** The request that ends the polls is repeated, because it may overtake one, or reach another node. */
+/** The request that ends the polls is repeated, because it may overtake one. */
 const END_POLLS_INTERVAL_MS = 250;
 
 /** How long a finished event waits for the partition's other running handlers. */

@@ -14,10 +14,10 @@ from ._transport import Call
 # Short, because the response reports lost leases, and other loops may be waiting for it.
 _ACCEPTING_POLL_SECONDS = 2
 
-# Below the usual timeouts of gateways.
-_IDLE_POLL_SECONDS = 10
+# Below the deadline of a stop, so that only an unanswered poll is aborted.
+_IDLE_POLL_SECONDS = 7
 
-# The request that ends the polls is repeated, because it may overtake one, or reach another node.
+# The request that ends the polls is repeated, because it may overtake one.
 _END_POLLS_INTERVAL_SECONDS = 0.25
 
 # How long a finished event waits for the partition's other running handlers.

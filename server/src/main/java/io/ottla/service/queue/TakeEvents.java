@@ -163,6 +163,18 @@ public final class TakeEvents {
     }
   }
 
+  /**
+   * Returns whether this node has seen a take of the lease, so that a request which claims to be
+   * the first was repeated by a gateway. Makes no call, and can thus miss a take on another node
+   * that is waiting or not replicated here.
+   */
+  public boolean isKnownLocally(ServedQueue queue, long lease) {
+    var key = new LeaseKey(queue.queue().id(), lease);
+    return waits.containsKey(key)
+        || leaseMidpoints.getIfPresent(key) != null
+        || queue.partitions().stream().anyMatch(partition -> partition.localReplicaHasLease(lease));
+  }
+
   /** Reads the events of a {@link TakeRequest#newTake} that was added to a proposal. May block. */
   public TakeResult receive(
       ServedQueue queue, TakeRequest request, AckAndTake command, ProposedTake proposed) {
@@ -370,11 +382,6 @@ public final class TakeEvents {
               .filter(each -> each.key().equals(proposed.key()))
               .findAny()
               .orElseThrow();
-      if (partition.group().hasRemoteLeader()) {
-        leaseMidpoints.put(
-            new LeaseKey(queue.queue().id(), command.lease()),
-            System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(command.rules().leaseMs() / 2));
-      }
       proposed
           .result()
           .or(() -> unwrapOrSaveError(partition.ackAndTake(command)))
@@ -412,6 +419,11 @@ public final class TakeEvents {
         AckAndTakeResult taken,
         Optional<PartitionRead> firstBatches) {
       onAcknowledged(partition, taken);
+      if (partition.group().hasRemoteLeader() && !taken.delivered().isEmpty()) {
+        leaseMidpoints.put(
+            new LeaseKey(queue.queue().id(), command.lease()),
+            System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(command.rules().leaseMs() / 2));
+      }
       if (taken.isSuspect() && !confirmIsolation(partition, command, taken)) {
         return;
       }

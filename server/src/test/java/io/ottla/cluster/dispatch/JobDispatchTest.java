@@ -27,7 +27,9 @@ import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.TakeMode;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
@@ -105,6 +107,7 @@ class JobDispatchTest {
   @CsvSource({"NONE, 1", "PARTITION, 1", "KEY, 2"})
   void jobIsLeasedByTheEntryThatAppendsOrScansIt(QueueOrder order, int expectedProposals) {
     createQueue(1, order);
+    finishFirstJob();
     Worker worker = add(localPool());
     long before = proposals();
 
@@ -117,6 +120,7 @@ class JobDispatchTest {
   @Test
   void lentWorkerGetsItsLeaseAndBatchWithOneProposal() {
     createQueue(1, QueueOrder.NONE);
+    finishFirstJob();
     var node = new OtherNode();
     Worker worker = add(node.pool);
     node.awaitLoan();
@@ -281,6 +285,15 @@ class JobDispatchTest {
     while (workers.size() < count) {
       workers.add(add(pools.get()));
     }
+  }
+
+  /** Ensures that the proposals which set the queue up have ended. */
+  private void finishFirstJob() {
+    WorkerPool pool = localPool();
+    publish(0);
+    long lease = awaitLease(add(pool)).result().orElseThrow().delivered().getFirst().lease();
+    value(queue.partitions().getFirst().ack(List.of(new Ack(AckType.ACCEPT, lease, 0, 1))));
+    pool.close();
   }
 
   private void record(ProposedTake take) {

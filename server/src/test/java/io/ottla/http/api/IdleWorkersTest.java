@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests takes that wait, and the hand-off to webhooks. */
@@ -29,13 +30,14 @@ class IdleWorkersTest {
     deployment.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
   }
 
-  @Test
-  void retryOfAFirstAttemptGetsTheSameJob() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void retryOfAFirstAttemptGetsTheSameJob(boolean isRepeatedByGateway) {
     createQueue();
     queue.publish("{'value':1},{'value':2}");
 
     JsonNode lost = post("take", "'id':'a','first_attempt':true");
-    JsonNode retried = post("take", "'id':'a'");
+    JsonNode retried = post("take", "'id':'a','first_attempt':" + isRepeatedByGateway);
 
     assertThat(retried.get("events")).hasSize(1).isEqualTo(lost.get("events"));
   }

@@ -8,6 +8,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.membership.PeerServices;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.Lease;
@@ -36,6 +37,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
@@ -157,6 +159,23 @@ class JobPathTest {
       for (Future<?> worker : workers) {
         worker.get();
       }
+    }
+  }
+
+  @Test
+  void endPollsReachesTheTakesOnOtherNodes() {
+    createQueue(1, 1);
+    var isEnded = new AtomicBoolean();
+
+    try (var poll =
+        nodes
+            .services(1)
+            .namedPolls()
+            .register(queueOn(1), Permissions.ALL.owner(), "w", WaitingClient.ALWAYS_CONNECTED)) {
+      poll.onDisconnect(() -> isEnded.set(true));
+      nodes.api(2).post("/queue/" + name + "/ack", "{\"end_polls\":\"w\"}").ok(200);
+
+      await().untilTrue(isEnded);
     }
   }
 

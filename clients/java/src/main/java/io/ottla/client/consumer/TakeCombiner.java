@@ -29,10 +29,10 @@ final class TakeCombiner {
   /** Short, because the response reports lost leases, and other loops may be waiting for it. */
   private static final int ACCEPTING_POLL_MS = 2000;
 
-  /** Below the usual timeouts of gateways. */
-  private static final int IDLE_POLL_MS = 10_000;
+  /** Below the deadline of a stop, so that only an unanswered poll is aborted. */
+  private static final int IDLE_POLL_MS = 7000;
 
-  /** How often {@link #endPolls} is called. It may overtake a poll, or reach another node. */
+  /** How often {@link #endPolls} is called. It may overtake a poll. */
   static final long END_POLLS_INTERVAL_MS = 250;
 
   /** How long a finished event waits for the partition's other running handlers. */

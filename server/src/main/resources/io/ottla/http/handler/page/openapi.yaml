@@ -7737,7 +7737,7 @@ components:
         first_attempt:
           description: |
             Whether this `id` has not been sent before, so that the server need not search for the events of a lost response. A retry must
-            omit it; otherwise those events are redelivered only when their lease expires. Default: `false`.
+            omit it; otherwise those events may be redelivered only when their lease expires. Default: `false`.
           type: boolean
         accept: {description: Leases of events that were processed successfully, $ref: '#/components/schemas/Leases'}
         release: {description: Leases of events to redeliver later, $ref: '#/components/schemas/Leases'}
@@ -7775,7 +7775,7 @@ components:
         end_polls:
           description: |
             The `worker` whose waiting takes return now, so that it can stop without discarding a response. This affects only the takes
-            of the same owner that the receiving node is serving, so repeat it until all have returned.
+            of the same owner that have arrived at a reachable node, so repeat it until all have returned.
           type: string
 
     AckResponse:

@@ -1,5 +1,7 @@
-package io.ottla.http.handler.queue;
+package io.ottla.service.queue;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.cluster.api.PeerQueries;
 import io.ottla.platform.result.Done;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.poll.WaitingClient;
@@ -14,15 +16,36 @@ import java.util.concurrent.ConcurrentHashMap;
  * The takes of named workers that are in progress on this node. A worker that stops can end their
  * waits, whereas closing its connections could discard a response with a lease. Thread-safe.
  */
-final class NamedPolls {
+public final class NamedPolls {
   /** A set is accessed only within the map's operations on its key, or after its removal. */
   private final Map<Key, Set<Poll>> polls = new ConcurrentHashMap<>();
 
-  /** Identifies a worker. Other owners cannot address it. */
-  record Key(UUID queueId, Owner owner, String worker) {}
+  private final PeerQueries peers;
+
+  /** Identifies a worker by a hash of its name and owner, so that others cannot address it. */
+  private record Key(UUID queueId, long worker) {
+    static Key of(ServedQueue queue, Owner owner, String worker) {
+      return new Key(queue.queue().id(), Lease.idForRequest(owner, worker));
+    }
+  }
+
+  @JsonTypeName("end_polls")
+  private record EndPollsCommand(Key key) implements PeerQueries.NodeCommand {}
+
+  /** Creates an empty registry, which also serves the other nodes. */
+  public NamedPolls(PeerQueries peers) {
+    this.peers = peers;
+    peers.registerHandler(
+        EndPollsCommand.class,
+        command -> {
+          endLocally(command.key());
+          return new PeerQueries.EmptyResponse();
+        });
+  }
 
   /** Registers a take. The caller must close the result. */
-  Poll register(Key key, WaitingClient client) {
+  public Poll register(ServedQueue queue, Owner owner, String worker, WaitingClient client) {
+    Key key = Key.of(queue, owner, worker);
     var poll = new Poll(key, client);
     polls.compute(
         key,
@@ -34,8 +57,14 @@ final class NamedPolls {
     return poll;
   }
 
-  /** Makes a worker's current takes return instead of waiting. */
-  void end(Key key) {
+  /** Ends the waits of a worker's current takes on all reachable nodes. Blocks for up to 3 s. */
+  public void end(ServedQueue queue, Owner owner, String worker) {
+    Key key = Key.of(queue, owner, worker);
+    endLocally(key);
+    var _ = peers.queryAll(new EndPollsCommand(key));
+  }
+
+  private void endLocally(Key key) {
     Set<Poll> ofWorker = polls.remove(key);
     if (ofWorker != null) {
       ofWorker.forEach(poll -> poll.ended.complete(Done.DONE));
@@ -43,7 +72,7 @@ final class NamedPolls {
   }
 
   /** A client that also counts as disconnected once its worker's polls are ended. */
-  final class Poll implements WaitingClient, AutoCloseable {
+  public final class Poll implements WaitingClient, AutoCloseable {
     private final Key key;
     private final WaitingClient client;
     private final CompletableFuture<Done> ended = new CompletableFuture<>();
