@@ -52,6 +52,7 @@ public final class JobDispatcher {
   /** Bounds the delay after a step of the clock, or a commit that no proposer was waiting for. */
   private static final long MAX_SLEEP_MS = 5000;
 
+  private static final long LIMIT_CHECK_MS = 1000;
   private static final long RETRY_MS = 200;
   private static final int MAX_WITHDRAWAL_ATTEMPTS = 100;
   private static final int MAX_COUNTED_JOBS = 1000;
@@ -311,7 +312,7 @@ public final class JobDispatcher {
 
   /** Estimates how many jobs are due once others are added, and schedules the next due time. */
   private long countJobs(Watch watch, long added, LeaderReplica leader, ClockReading now) {
-    record DueJobs(long count, long untilDueMs) {}
+    record DueJobs(long count, long untilDueMs, boolean isLimited) {}
     QueueRules rules = watch.subscription.rules();
     byDueTime.remove(watch);
     DueJobs due =
@@ -321,14 +322,19 @@ public final class JobDispatcher {
                 rules,
                 now,
                 view ->
-                    new DueJobs(view.estimateDueEvents(MAX_COUNTED_JOBS), view.timeUntilDueMs()))
+                    new DueJobs(
+                        view.estimateDueEvents(MAX_COUNTED_JOBS),
+                        view.timeUntilDueMs(),
+                        view.isLimitedByLeases()))
             .orElse(null);
     if (due == null) {
       return 0; // Opening the queue marks it as changed.
     }
     boolean hasUnfinished = due.untilDueMs() < QueueState.NEVER / 2;
     if (hasUnfinished && due.count() == 0) {
-      watch.dueMs = now.wallMs() + due.untilDueMs();
+      // The limit on leases rises without a signal when other queues shrink.
+      long maxDelayMs = due.isLimited() ? LIMIT_CHECK_MS : Long.MAX_VALUE;
+      watch.dueMs = now.wallMs() + Math.min(maxDelayMs, due.untilDueMs());
       byDueTime.add(watch);
     }
     if (rules.ordered()) {

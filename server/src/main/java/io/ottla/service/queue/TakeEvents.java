@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * requests that may be retries must first ask every partition for their lease.
  *
  * <p>While other workers are idle, no job is due, and a worker would have to wait anyway. It then
- * joins them without a search, and its acceptance waits for a proposal that it can share.
+ * joins them without a search, and its acceptance waits for a proposal that it can share, unless it
+ * could make a job due.
  *
  * <p>A queue has at most one <em>suspect</em> in flight, which is an event that may have crashed
  * its workers. Each partition ensures that for itself. A take that has leased a suspect then
@@ -264,8 +265,7 @@ public final class TakeEvents {
     }
 
     private boolean mayMakeJobsDue(QueuePartition partition) {
-      return partition.rules().ordered()
-          || queue.queue().settings().orderedByKey()
+      return partition.isAcceptanceUrgent()
           || acksOf(partition).stream().anyMatch(ack -> ack.type() != AckType.ACCEPT);
     }
 

@@ -20,7 +20,6 @@ import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.service.webhook.WebhookClient.Exchange;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.metadata.Queue;
-import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
@@ -417,15 +416,14 @@ final class WebhookSender {
     event.acknowledge(
         isAccepted ? AckType.ACCEPT : onFailure,
         exchange,
-        isAccepted && mayDeferAcceptance(event.partition().queue()));
+        isAccepted && mayDeferAcceptance() && !event.partition().isAcceptanceUrgent());
   }
 
   /**
    * A deferred acceptance keeps its request slot and permit, so nothing must be waiting for them.
    */
-  private synchronized boolean mayDeferAcceptance(Queue queue) {
+  private synchronized boolean mayDeferAcceptance() {
     return phase == Phase.CAUGHT_UP
-        && queue.settings().order() == QueueOrder.NONE
         && inFlight.size() <= MAX_IN_FLIGHT_REQUESTS / 2
         && inFlightBytes() <= MAX_IN_FLIGHT_BYTES / 2
         && pool().waitingWebhooks() == 0;

@@ -178,6 +178,14 @@ public final class QueueView {
     return range != null && range.dueMs() > nowMs;
   }
 
+  /**
+   * Returns whether events may be waiting for a lease to end, apart from the queue's order: there
+   * are suspects, or half of the allowed leases are in use.
+   */
+  public boolean isLimitedByLeases() {
+    return 2L * state.leased.size() >= maxLeasedRanges || state.suspects.eventCount() > 0;
+  }
+
   /** Returns the time until a take can make progress, which is zero or negative if it can now. */
   public long timeUntilDueMs() {
     if (hasClockStepped) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.append.TakeSource;
@@ -101,6 +102,8 @@ class JobDispatchTest {
   @AfterEach
   void closeNodes() {
     cleanUp.forEach(Runnable::run);
+    // Frees the memory of the leases.
+    queue.partitions().forEach(partition -> value(partition.reset(0)));
   }
 
   @ParameterizedTest
@@ -176,6 +179,22 @@ class JobDispatchTest {
 
     assertThat(servedEarlier.join()).isLessThanOrEqualTo(TakeSource.MAX_TAKES);
     await().until(() -> served.get() == 1000);
+  }
+
+  @Test
+  void acceptanceIsUrgentOnceTheLimitOnLeasesKeepsAWorkerIdle() {
+    createQueue(1, QueueOrder.NONE);
+    QueuePartition partition = queue.partitions().getFirst();
+    WorkerPool pool = localPool();
+    publish(0, 20_000);
+    awaitLease(add(pool));
+    assertThat(partition.isAcceptanceUrgent()).isFalse();
+
+    IntStream.range(0, 20_000).forEach(_ -> add(pool));
+    await().until(() -> partition.query(new QueueQuery.DueEvents(1)).orElseThrow() == 0);
+
+    assertThat(value(queue.counts()).ready()).isPositive();
+    assertThat(partition.isAcceptanceUrgent()).isTrue();
   }
 
   @Test
