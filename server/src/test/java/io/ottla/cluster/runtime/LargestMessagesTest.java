@@ -72,7 +72,9 @@ class LargestMessagesTest {
         release_voter_directory shortest_id_window state_digest throttle_webhook
         """);
     add(MessageShape.of().withBuffers(MAX_BATCH_BYTES), "read_partition segment_batch");
-    add(MessageShape.of(), "unreplicated_scan");
+    add(MessageShape.of(), "unreplicated_scan end_polls");
+    // A request has about 2,000 pools, and a response no more ranges than the group may lease.
+    add(MessageShape.of(2000, 10).withBuffers(1), "lend_workers");
     add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
     add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3), "webhook_attempts");

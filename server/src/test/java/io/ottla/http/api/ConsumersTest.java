@@ -2,10 +2,12 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.time.ClockReading;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.BeforeAll;
@@ -156,7 +158,10 @@ class ConsumersTest {
         createConsumer("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
     long second =
         createConsumer("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
-    long startMs = System.currentTimeMillis();
+    // Activity is timed by the cluster's clock, whose milliseconds begin later than the system's.
+    ClockReading start =
+        server.deployment().cluster(Optional.of("c1")).toOptional().orElseThrow().clock().now();
+    long startMs = start.toWallMs(start.guardedMs());
     api.post("/consumer/" + first + "/heartbeat", "").ok(200);
     api.post("/consumer/" + second + "/heartbeat", "").ok(200);
 
