@@ -121,6 +121,10 @@ final class SentRequests {
   Map<String, String> sendAgain() {
     Map<String, String> outcomes = new LinkedHashMap<>();
     requests.forEach((name, request) -> outcomes.put(name, awaitOutcome(request.attempt())));
+    // A Kafka transaction whose coordinator has lost it is aborted in the background. Until then,
+    // it
+    // hides all later events.
+    await().until(() -> !hasOpenTransaction());
     Map<String, List<String>> stored = Map.of("t", valuesOf("t"), "u", valuesOf("u"));
     List<String> missing = new ArrayList<>();
     for (var request : requests.entrySet()) {
@@ -133,6 +137,15 @@ final class SentRequests {
     }
     assertThat(missing).as("acknowledged, but not readable").isEmpty();
     return outcomes;
+  }
+
+  private boolean hasOpenTransaction() {
+    return cluster()
+        .dataGroup(topic(), 0)
+        .leaderReader()
+        .flatMap(reader -> reader.offsets(topic().id(), 0))
+        .map(offsets -> offsets.lastStableOffset() < offsets.logEndOffset())
+        .orElse(true);
   }
 
   /** Returns the values of a topic's events, up to its end or its first open transaction. */
