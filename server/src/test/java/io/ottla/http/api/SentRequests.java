@@ -122,8 +122,7 @@ final class SentRequests {
     Map<String, String> outcomes = new LinkedHashMap<>();
     requests.forEach((name, request) -> outcomes.put(name, awaitOutcome(request.attempt())));
     // A Kafka transaction whose coordinator has lost it is aborted in the background. Until then,
-    // it
-    // hides all later events.
+    // it hides all later events.
     await().until(() -> !hasOpenTransaction());
     Map<String, List<String>> stored = Map.of("t", valuesOf("t"), "u", valuesOf("u"));
     List<String> missing = new ArrayList<>();

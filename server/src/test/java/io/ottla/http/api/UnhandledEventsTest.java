@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.platform.time.GuardedClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -166,9 +167,10 @@ class UnhandledEventsTest {
   void deadLetterExpiresWithItsSegmentWhateverItsTimestamp() {
     queue.send("PATCH", "/topic/$", "{'retention_hours':24}").ok(200);
     queue.send("POST", "/queue", "{'name':'$','topics':['$']}").ok(201);
-    Instant before = Instant.ofEpochMilli(deployment.clusterTimeMs());
+    GuardedClock retentionClock = deployment.deployment().onlineClusters().getFirst().clock();
+    Instant before = retentionClock.instant();
     queue.publish("{'value':1,'timestamp':1000000000000}");
-    Instant after = Instant.ofEpochMilli(deployment.clusterTimeMs());
+    Instant after = retentionClock.instant();
     queue.settleNext("reject");
 
     String expiry = queue.get("/queue/$/jobs?state=dead").at("/events/0/expires_at").asString();

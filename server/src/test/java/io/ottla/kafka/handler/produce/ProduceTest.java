@@ -325,11 +325,11 @@ class ProduceTest {
                                 .usesLogAppendTime())
                     .isPresent());
     long id = initProducerId();
-    long beforeMs = broker.cluster().clock().millis();
+    long beforeMs = broker.cluster().clock().wallMs();
 
     long timeMs = send(9, topic, idempotentBatch(id, 0, 0, "a", "b")).logAppendTimeMs();
 
-    assertThat(timeMs).isBetween(beforeMs, broker.cluster().clock().millis());
+    assertThat(timeMs).isBetween(beforeMs, broker.cluster().clock().wallMs());
     assertThat(send(9, topic, idempotentBatch(id, 0, 0, "a", "b")).logAppendTimeMs())
         .isEqualTo(timeMs);
     assertThat(TestRecords.of(storedBatches(topic).getFirst()))

@@ -70,12 +70,9 @@ final class AdminApiFixture implements AutoCloseable {
                     OptionalInt.empty())));
   }
 
-  /**
-   * Returns the timestamp that a journal entry would get now. It may lag the wall clock by a
-   * millisecond.
-   */
+  /** Returns the wall-clock time that a journal entry would get now. */
   public long clusterTimeMs() {
-    return cluster().clock().millis();
+    return cluster().clock().wallMs();
   }
 
   private ServingCluster cluster() {
