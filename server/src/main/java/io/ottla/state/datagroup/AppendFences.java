@@ -113,6 +113,11 @@ final class AppendFences implements StateComponent {
   }
 
   @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    // A fence refers to no record.
+  }
+
+  @Override
   public void reportUsage(UsageReport report) {
     // This component has only the deletions of one minute.
   }

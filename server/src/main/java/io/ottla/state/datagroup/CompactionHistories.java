@@ -114,6 +114,11 @@ final class CompactionHistories implements StateComponent {
   }
 
   @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    // A pass holds no part of an event.
+  }
+
+  @Override
   public void reportUsage(UsageReport report) {
     // The limit on partitions bounds this component.
   }

@@ -11,15 +11,18 @@ import java.util.function.Supplier;
 
 /** The attempt logs of a data group's webhooks, as a {@link StateComponent}. */
 record DataGroupAttempts(AttemptTable table) implements StateComponent {
-  /** Logs an attempt, unless its webhook or its event was deleted during the request. */
+  /**
+   * Logs an attempt, unless its webhook or its job has gone during the request. The event may have
+   * been deleted or erased, and the response may quote it.
+   */
   CommandResult apply(DataCommand.LogAttempt command, LeaderReplica group) {
     PartitionReplica replica = group.partition(command.topicId(), command.partition()).orElse(null);
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
     long offset = command.attempt().offset();
-    if (offset >= replica.startOffset() || offset == LoggedAttempt.TEST_OFFSET) {
-      QueueKey key = new QueueKey(command.topicId(), command.partition(), command.sourceId());
+    QueueKey key = new QueueKey(command.topicId(), command.partition(), command.sourceId());
+    if (offset == LoggedAttempt.TEST_OFFSET || group.queues().hasJob(key, offset)) {
       group.queues().ownerOf(key).ifPresent(owner -> table.add(key, owner, command.attempt()));
     }
     return CommandResult.DONE;
@@ -53,6 +56,11 @@ record DataGroupAttempts(AttemptTable table) implements StateComponent {
   @Override
   public void trim(PartitionId partition, long startOffset) {
     table.trim(partition.topicId(), partition.partition(), startOffset);
+  }
+
+  @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    table.erase(partition.topicId(), partition.partition(), offsets);
   }
 
   @Override

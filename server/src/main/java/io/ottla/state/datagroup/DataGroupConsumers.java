@@ -46,6 +46,11 @@ record DataGroupConsumers(GroupTable table) implements StateComponent {
   }
 
   @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    // A committed offset need not have a record.
+  }
+
+  @Override
   public void reportUsage(UsageReport report) {
     table.usage().reportTo(report);
   }

@@ -51,6 +51,11 @@ final class DataGroupLimits implements StateComponent {
   }
 
   @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    // The limits apply to the group as a whole.
+  }
+
+  @Override
   public void reportUsage(UsageReport report) {
     // Clients cannot grow this component.
   }

@@ -102,6 +102,11 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
   }
 
   @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    table.erase(partition.topicId(), partition.partition(), offsets);
+  }
+
+  @Override
   public void reportUsage(UsageReport report) {
     table.reportUsage(report);
   }

@@ -313,6 +313,11 @@ public final class DataGroupReceipts implements StateComponent {
   }
 
   @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    // A receipt holds no part of an event.
+  }
+
+  @Override
   public synchronized void reportUsage(UsageReport report) {
     windows.forEach(
         (key, window) ->

@@ -562,6 +562,11 @@ public final class DataGroupTransactions implements StateComponent {
   }
 
   @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    // The outbox holds only events that are not in a log yet.
+  }
+
+  @Override
   public void reportUsage(UsageReport report) {
     table.reportUsage(report);
     usage.reportTo(report);

@@ -102,6 +102,11 @@ final class PartitionCountFences implements StateComponent {
   }
 
   @Override
+  public void erase(PartitionId partition, long[] offsets) {
+    // A fence refers to no record.
+  }
+
+  @Override
   public void reportUsage(UsageReport report) {
     // The limit on partitions bounds this component.
   }

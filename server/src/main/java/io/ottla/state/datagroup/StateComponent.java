@@ -77,6 +77,14 @@ sealed interface StateComponent
   /** Discards the state of a partition's records below its new log start offset. */
   void trim(PartitionId partition, long startOffset);
 
+  /**
+   * Discards the state of a partition's erased records, and whatever could quote them. Must be
+   * harmless if it is repeated.
+   *
+   * @param offsets strictly ascending
+   */
+  void erase(PartitionId partition, long[] offsets);
+
   /** Adds the usage of each kind of state in this component to a report. Any thread may call it. */
   void reportUsage(UsageReport report);
 }

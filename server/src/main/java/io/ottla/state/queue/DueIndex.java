@@ -188,6 +188,22 @@ final class DueIndex {
     }
   }
 
+  /** Removes and returns the entries at some offsets, which must be ascending. */
+  List<Position> removeAmong(long[] offsets) {
+    Predicate<Position> isAmong = entry -> Arrays.binarySearch(offsets, entry.offset()) >= 0;
+    List<Position> removed = new ArrayList<>();
+    forEach(
+        entry -> {
+          if (isAmong.test(entry)) {
+            removed.add(entry);
+          }
+        });
+    if (!removed.isEmpty()) {
+      removeIf(MAX_DUE_MS, isAmong);
+    }
+    return removed;
+  }
+
   /** Assigns the entries in {@code [baseOffset, endOffset)} to a producer's open transaction. */
   void markUncommitted(long producerId, long baseOffset, long endOffset) {
     if (lowestAfter(Position.START, baseOffset, endOffset) != null) {

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -112,7 +113,11 @@ public final class JobHistory {
 
   /** Removes the entries of deleted events, since a reason may quote its event. */
   void removeBelow(long offset) {
-    if (entries.removeIf(entry -> entry.first() < offset)) {
+    removeIf(entry -> entry.first() < offset);
+  }
+
+  void removeIf(Predicate<Entry> matches) {
+    if (entries.removeIf(matches)) {
       heapBytes = entries.stream().mapToLong(Entry::heapBytes).sum();
       entries.trimToSize();
     }

@@ -126,7 +126,7 @@ final class PackedRangeSet {
   List<DeliveryRange> extract(long[] offsets) {
     List<DeliveryRange> removed = new ArrayList<>();
     int next = 0;
-    while (next < offsets.length) {
+    while (next < offsets.length && index.eventCount > 0) {
       Page page = pageNear(offsets[next]);
       if (page == null || offsets[next] < page.first || offsets[next] >= page.end) {
         next++;

@@ -20,9 +20,10 @@ final class PartitionScan {
   /** The first offset that has not been scanned for the attached queues. */
   long nextOffset;
 
-  /** Incremented whenever a queue attaches, detaches or gets new rules. */
+  /** Incremented whenever a queue attaches, detaches or gets new rules, and by an erasure. */
   long revision;
 
+  /** A scan that was planned before this revision does not affect the shared position. */
   long lastAttachRevision;
 
   /** The attached queues, by the revision at which each attached. */

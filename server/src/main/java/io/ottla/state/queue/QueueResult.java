@@ -61,6 +61,20 @@ public sealed interface QueueResult {
   @JsonTypeName("resend")
   record ResendResult(long returned, long unfinished) implements QueueResult {}
 
+  /**
+   * The result of a {@link CancelErased}.
+   *
+   * @param remaining the jobs that were not cancelled, because the limit on job changes is reached
+   */
+  @JsonTypeName("cancel_erased")
+  record CancelErasedResult(long cancelled, long remaining) implements QueueResult {
+    public static final CancelErasedResult NONE = new CancelErasedResult(0, 0);
+
+    public CancelErasedResult plus(CancelErasedResult other) {
+      return new CancelErasedResult(cancelled + other.cancelled, remaining + other.remaining);
+    }
+  }
+
   /** A {@link Resend} changed nothing, because the limit on queue state leaves no space for it. */
   @JsonTypeName("no_space")
   record NoSpace() implements QueueResult {}

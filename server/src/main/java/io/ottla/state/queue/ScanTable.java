@@ -427,6 +427,19 @@ public final class ScanTable {
     }
   }
 
+  /** Makes the scans in progress ineffective, because they may have read erased records. */
+  void invalidateScans(QueueKey partitionKey) {
+    PartitionScan partition = partitions.get(partitionKey);
+    if (partition != null) {
+      partition.lastAttachRevision = ++partition.revision;
+      for (QueueState state : partitionKey.statesInPartition(states).values()) {
+        if (state.scan != null && !state.scan.isAttached) {
+          partition.detach(state.scan);
+        }
+      }
+    }
+  }
+
   void drop(QueueKey partitionKey) {
     partitions.remove(partitionKey);
   }

@@ -352,6 +352,13 @@ public final class ScheduleTable {
     updateIndex(partitionKey, index -> index.removeWithin(first, end));
   }
 
+  /** Removes and returns a partition's entries at some offsets, which must be ascending. */
+  List<Position> removeAmong(QueueKey partitionKey, long[] offsets) {
+    List<Position> removed = new ArrayList<>();
+    updateIndex(partitionKey, index -> removed.addAll(index.removeAmong(offsets)));
+    return removed;
+  }
+
   /** Moves the matching indexes to a child's table, which is only serialized. */
   void transferTo(ScheduleTable child, Predicate<QueueKey> isTransferred) {
     for (QueueKey key : indexes.keySet().stream().filter(isTransferred).toList()) {

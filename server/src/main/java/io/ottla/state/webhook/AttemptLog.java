@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /**
  * The latest attempts of one webhook in one partition. They are kept in serialized form, which
@@ -51,11 +52,11 @@ record AttemptLog(QueueKey key, long owner, byte[] bytes) {
         key, owner, Arrays.copyOfRange(bytes, LoggedAttempt.endOf(bytes, 0), bytes.length));
   }
 
-  /** Returns a copy without the attempts of the events below an offset. */
-  AttemptLog trim(long startOffset) {
+  /** Returns a copy without the attempts of the events at the matching offsets. */
+  AttemptLog without(LongPredicate isRemoved) {
     var retained = new ByteArrayOutputStream();
     for (LoggedAttempt attempt : attempts()) {
-      if (attempt.offset() >= startOffset || attempt.offset() == LoggedAttempt.TEST_OFFSET) {
+      if (attempt.offset() == LoggedAttempt.TEST_OFFSET || !isRemoved.test(attempt.offset())) {
         retained.writeBytes(attempt.toBytes());
       }
     }

@@ -9,6 +9,7 @@ import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -147,7 +148,13 @@ public final class AttemptTable {
 
   /** Removes the attempts of deleted events, because a response may quote its event. */
   public synchronized void trim(UUID topicId, int partition, long startOffset) {
-    logsOf(topicId, partition).forEach(log -> put(log.trim(startOffset)));
+    logsOf(topicId, partition).forEach(log -> put(log.without(offset -> offset < startOffset)));
+  }
+
+  /** Removes the attempts of erased events, whose offsets must be ascending. */
+  public synchronized void erase(UUID topicId, int partition, long[] offsets) {
+    logsOf(topicId, partition)
+        .forEach(log -> put(log.without(offset -> Arrays.binarySearch(offsets, offset) >= 0)));
   }
 
   /** Removes the logs of a deleted partition. */

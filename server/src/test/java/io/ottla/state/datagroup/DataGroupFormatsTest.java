@@ -31,6 +31,7 @@ import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.Backfill;
+import io.ottla.state.queue.CancelErased;
 import io.ottla.state.queue.ErrorRun;
 import io.ottla.state.queue.GiveUp;
 import io.ottla.state.queue.QueueCommand;
@@ -190,6 +191,7 @@ class DataGroupFormatsTest {
         new DataCommand.OfQueue(key, open),
         new DataCommand.OfQueue(key.withSource(0), scan),
         new DataCommand.OfQueue(key, new QueueCommand.ClearKey(5)),
+        new DataCommand.OfQueue(key, new CancelErased(List.of(3L, 8L))),
         new DataCommand.OfQueue(
             key, new QueueCommand.Open(0, false, Long.MAX_VALUE, 1, new ScanRules("", true))),
         new DataCommand.OfQueue(key, new Backfill("", 2, new Resend(List.of(1L)))));

@@ -11,6 +11,7 @@ import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueResult.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.CancelErasedResult;
 import io.ottla.state.queue.QueueResult.ChangeJobResult;
 import io.ottla.state.queue.QueueResult.ResendResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -19,8 +20,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.LongStream;
@@ -41,6 +44,7 @@ final class JobFixture {
 
   private final StateLimits limits;
   private final List<Long> publishedDueTimes = new ArrayList<>();
+  private final Set<Long> erased = new HashSet<>();
   private long lastLease;
 
   JobFixture(long limitBytes) {
@@ -95,6 +99,21 @@ final class JobFixture {
     List.of(table, replica).forEach(queues -> queues.trim(key.topicId(), 0, startOffset));
   }
 
+  /** Applies the rewrite of an erasure. Later scans do not find these events. */
+  void erase(long... offsets) {
+    LongStream.of(offsets).forEach(erased::add);
+    List.of(table, replica).forEach(queues -> queues.erase(key.topicId(), 0, offsets));
+  }
+
+  boolean isErased(long offset) {
+    return erased.contains(offset);
+  }
+
+  CancelErasedResult cancelErased(long... offsets) {
+    var command = new CancelErased(LongStream.of(offsets).boxed().toList());
+    return (CancelErasedResult) apply(key, command).orElseThrow();
+  }
+
   /** Returns the offset of the new event. */
   long publish(long dueMs) {
     List<Delay> delays = List.of(new Delay(0, 1, dueMs));
@@ -115,6 +134,7 @@ final class JobFixture {
     long end = Math.min(from + maxEvents, endOffset());
     List<Scan.Match> matches =
         LongStream.range(from, end)
+            .filter(offset -> !isErased(offset))
             .mapToObj(offset -> new Scan.Match(offset, keyOf(offset), publishedDueMs(offset)))
             .toList();
     var found = List.of(new Scan.QueueMatches(key.sourceId(), end, matches));

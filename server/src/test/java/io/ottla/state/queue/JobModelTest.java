@@ -8,6 +8,7 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueResult.AckAndTakeResult;
+import io.ottla.state.queue.QueueResult.CancelErasedResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
@@ -15,17 +16,19 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Cancels, reschedules, resends, restores and gives up random jobs, and compares deliveries,
- * listings and counts with a model. A third of the runs is ordered by key. The others switch a
- * filter and ordering on and off.
+ * Cancels, reschedules, resends, restores, erases and gives up random jobs, and compares
+ * deliveries, listings and counts with a model. A third of the runs is ordered by key. The others
+ * switch a filter and ordering on and off.
  */
 class JobModelTest {
   private static final List<AckType> ACK_TYPES =
@@ -78,7 +81,7 @@ class JobModelTest {
 
     void run() {
       for (int step = 0; step < 400; step++) {
-        switch (random.nextInt(17)) {
+        switch (random.nextInt(18)) {
           case 0, 1, 2 -> publish();
           case 3 -> queue.advance(random.nextInt(random.nextInt(20) == 0 ? 2_000_000 : 2000));
           case 4, 5 -> take();
@@ -90,6 +93,7 @@ class JobModelTest {
           case 13 -> resend();
           case 14 -> restoreTopic();
           case 15 -> giveUp();
+          case 16 -> erase();
           default -> reconfigure();
         }
       }
@@ -131,6 +135,9 @@ class JobModelTest {
     private void resend() {
       if (startOffset < queue.endOffset()) {
         long offset = random.nextLong(startOffset, queue.endOffset());
+        if (queue.isErased(offset)) {
+          return;
+        }
         boolean wasFinished = dueTimes.putIfAbsent(offset, 0L) == null;
         assertThat(queue.resend(offset)).isEqualTo(wasFinished);
         if (wasFinished) {
@@ -148,6 +155,47 @@ class JobModelTest {
         leases.keySet().retainAll(dueTimes.keySet());
         queue.apply(queue.key.withSource(0), new GiveUp(first, end, 0));
         checkListing();
+      }
+    }
+
+    /** Erases a key's recent events. Half of the erasures lack their request, as after a crash. */
+    private void erase() {
+      long key = JobFixture.keyOf(random.nextInt(5));
+      long first =
+          Math.max(startOffset, queue.endOffset() - random.nextInt(1 << random.nextInt(8)));
+      boolean isRequested = random.nextBoolean();
+      // Without the request, a scan passes over unscanned jobs, and does not cancel them.
+      long end =
+          isRequested || queue.query(QueueView::scan).isEmpty()
+              ? queue.endOffset()
+              : queue.query(view -> view.state.nextOffset());
+      long[] offsets =
+          LongStream.range(first, end).filter(offset -> JobFixture.keyOf(offset) == key).toArray();
+      if (offsets.length == 0) {
+        return;
+      }
+      long jobs = LongStream.of(offsets).filter(dueTimes::containsKey).count();
+      QueueErasures erasures = queue.table.erasures();
+      assertThat(erasures.countJobs(queue.key, offsets).values())
+          .containsExactlyElementsOf(jobs == 0 ? List.of() : List.of(new JobCount(jobs, 0)));
+      assertThat(erasures.nextJobOffset(queue.key, first))
+          .isEqualTo(Objects.requireNonNullElse(dueTimes.ceilingKey(first), queue.endOffset()));
+
+      LongStream.of(offsets).forEach(dueTimes::remove);
+      leases.keySet().retainAll(dueTimes.keySet());
+      cancelled += jobs;
+      if (isRequested) {
+        assertThat(queue.cancelErased(offsets)).isEqualTo(new CancelErasedResult(jobs, 0));
+        checkListing();
+        take();
+      }
+      queue.erase(offsets);
+      checkListing();
+      for (long offset : offsets) {
+        assertThat(queue.query(view -> view.jobs(Optional.empty(), offset, offset + 1)).history())
+            .isEmpty();
+        assertThat(queue.query(QueueView::recentFailures))
+            .noneMatch(failure -> failure.offset() == offset);
       }
     }
 
