@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The unfinished jobs and dead letters that an operation would remove from queues and webhooks.
- * Every such operation calls {@link #check} before it changes anything. Immutable.
+ * Every such operation calls {@link #check} before it changes anything, except that an erasure uses
+ * {@link ErasedJobs}. Immutable.
  *
  * <p>Counts reach to the log end offset, so they include the jobs behind an open transaction. They
  * also include events that a queue has yet to recognize as aborted or filtered. Counting blocks to
@@ -191,6 +192,14 @@ public final class QueueLosses {
   private boolean stillExists(QueuePartition partition) {
     return cluster.view().queueOfSource(partition.key().sourceId()).isPresent()
         && cluster.view().topic(partition.topic().id()).isPresent();
+  }
+
+  /** Returns the error of {@link #check} for the jobs that {@link ErasedJobs} has counted. */
+  static ServiceError refuseErasure(
+      ServingCluster cluster, Topic topic, JobCount total, SortedSet<String> queues) {
+    return ofAllJobs(cluster, "erasing these keys from topic " + topic.name(), List.of())
+        .refuse(total, queues)
+        .inField("force");
   }
 
   /** Also logs the reason, because some Kafka responses have no field for it. */

@@ -78,6 +78,7 @@ class LargestMessagesTest {
     add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
     add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3), "webhook_attempts");
+    add(MessageShape.of(LIMITS.of(StateKind.QUEUES)), "find_jobs_of_keys");
     add(MessageShape.of(WebhookAttemptSummaries.MAX_KEYS, 1), "webhook_attempt_summaries");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUES)), "webhooks_not_sending");
     // Buckets, corrupt ranges, aborted ranges and recent attempts each have a fixed limit.

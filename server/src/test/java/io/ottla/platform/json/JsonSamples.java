@@ -3,6 +3,7 @@ package io.ottla.platform.json;
 import io.ottla.state.group.model.GroupTable;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.KeyDigests;
 import java.io.File;
 import java.io.IOException;
 import java.lang.invoke.MethodType;
@@ -51,6 +52,7 @@ public final class JsonSamples {
           OptionalLong.of(1),
           ByteBuffer.wrap(new byte[] {'r', 'a', 'w'}),
           new GroupTable(),
+          KeyDigests.of(new UUID(1, 2), List.of(new byte[] {1})),
           TopicConfig.defaults(1)
               .withRetentionBytes(1 << 30)
               .withSegmentBytes(1 << 24)

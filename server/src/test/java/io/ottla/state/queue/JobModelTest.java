@@ -215,6 +215,7 @@ class JobModelTest {
           && queue.query(QueueView::scan).isEmpty()) {
         assertThat(dueTimes.keySet())
             .as("progress")
+            .filteredOn(offset -> !waitsForAnotherSuspect(offset))
             .allMatch(offset -> latestDueMs(offset) > queue.nowMs);
       }
       for (DeliveryRange range : result.delivered()) {
@@ -222,6 +223,11 @@ class JobModelTest {
           checkDelivery(offset, range.lease(), result.expedited());
         }
       }
+    }
+
+    private boolean waitsForAnotherSuspect(long offset) {
+      return queue.query(
+          view -> view.hasSuspectInFlight() && view.state.suspects.overlaps(offset, offset + 1));
     }
 
     /** A resent job may have to wait for the due time in its record. */

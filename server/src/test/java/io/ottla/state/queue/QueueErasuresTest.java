@@ -91,12 +91,12 @@ class QueueErasuresTest {
       long[] part = LongStream.of(offsets).skip(from).limit(CancelErased.MAX_OFFSETS).toArray();
       result = result.plus(queue.cancelErased(part));
     }
-    queue.erase(offsets);
 
     QueueCounts counts = queue.query(QueueView::counts);
     assertThat(result.cancelled()).isPositive().isEqualTo(counts.cancelled());
     assertThat(result.remaining()).isPositive().isEqualTo(10_000 - result.cancelled());
-    assertThat(counts.dead()).isOne();
+    queue.erase(offsets);
+    assertThat(queue.list(JobState.DEAD)).containsExactly(0L);
     assertThat(queue.table.heapBytes()).isLessThan(40_000 / 3);
     queue.restartReplica();
   }

@@ -1,0 +1,131 @@
+package io.ottla.service.queue;
+
+import io.ottla.cluster.api.JobsOfKeys;
+import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.queue.CancelErased;
+import io.ottla.state.queue.JobCount;
+import io.ottla.state.queue.QueueResult.CancelErasedResult;
+import io.ottla.storage.record.KeyDigests;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The unfinished jobs and dead letters of the events that an erasure removes, in all queues and
+ * webhooks of a topic. As in {@link QueueLosses}, they include the jobs behind an open transaction,
+ * and events that a queue has yet to recognize as aborted or filtered.
+ *
+ * <p>Each method blocks while the leaders read the parts of the log in which any queue has a job.
+ * The memory for that does not depend on the number of jobs. Not thread-safe.
+ */
+public final class ErasedJobs {
+  private final ServingCluster cluster;
+  private final Topic topic;
+  private final KeyDigests keys;
+  private final List<Long> endOffsets;
+
+  private CancelErasedResult cancelled = CancelErasedResult.NONE;
+
+  /** Receives the jobs of one queue among some offsets of a partition. */
+  private interface Visitor {
+    ServiceResult<?> visit(QueuePartition partition, List<Long> offsets, JobCount jobs);
+  }
+
+  /**
+   * Selects jobs.
+   *
+   * @param endOffsets the offset below which the keys are erased, by partition number
+   */
+  public ErasedJobs(ServingCluster cluster, Topic topic, KeyDigests keys, List<Long> endOffsets) {
+    this.cluster = cluster;
+    this.topic = topic;
+    this.keys = keys;
+    this.endOffsets = endOffsets;
+  }
+
+  /**
+   * Decides whether the erasure may proceed. It may if it is forced, or removes no job.
+   *
+   * @return {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable error if a
+   *     partition or the bucket is unavailable
+   */
+  public ServiceResult<Done> check(boolean isForced) {
+    if (isForced) {
+      return ServiceResult.ok(Done.DONE);
+    }
+    SortedMap<String, JobCount> byQueue = new TreeMap<>();
+    return visitAll(
+            (partition, _, jobs) ->
+                ServiceResult.ok(byQueue.merge(partition.queue().name(), jobs, JobCount::plus)))
+        .mapError(
+            error -> error.withContext("without \"force\", the unfinished jobs must be counted"))
+        .then(
+            done ->
+                byQueue.isEmpty()
+                    ? ServiceResult.ok(done)
+                    : ServiceResult.rejected(
+                        QueueLosses.refuseErasure(
+                            cluster,
+                            topic,
+                            byQueue.values().stream().reduce(JobCount.NONE, JobCount::plus),
+                            new TreeSet<>(byQueue.keySet()))));
+  }
+
+  /**
+   * Cancels the jobs durably, including those in flight. Safe to repeat.
+   *
+   * @return the counts of this instance, or a retriable error after which some jobs may be left
+   */
+  public ServiceResult<CancelErasedResult> cancel() {
+    return visitAll(
+            (partition, offsets, _) ->
+                partition
+                    .cancelErased(new CancelErased(offsets))
+                    .map(result -> cancelled = cancelled.plus(result)))
+        .map(_ -> cancelled);
+  }
+
+  private ServiceResult<Done> visitAll(Visitor visitor) {
+    for (int number = 0; number < endOffsets.size(); number++) {
+      var id = new PartitionId(topic.id(), number);
+      long offset = 0;
+      while (offset < endOffsets.get(number) && !cluster.view().queuesOf(topic.name()).isEmpty()) {
+        var query = new LeaderQuery.FindJobsOfKeys(id, keys, offset, endOffsets.get(number));
+        switch (LeaderRetry.call(
+                cluster, () -> cluster.dataGroup(topic, id.partition()).queryLeader(query))
+            .then(found -> visit(id, found, visitor))) {
+          case ServiceResult.Ok<Long>(Long nextOffset) -> offset = nextOffset;
+          case ServiceResult.Rejected<Long>(var error) -> {
+            return ServiceResult.rejected(error);
+          }
+        }
+      }
+    }
+    return ServiceResult.ok(Done.DONE);
+  }
+
+  /** Visits the queues that still exist, and returns where the search continues. */
+  private ServiceResult<Long> visit(PartitionId id, JobsOfKeys found, Visitor visitor) {
+    ServiceResult<?> result = ServiceResult.ok(Done.DONE);
+    for (var jobs : found.bySource().entrySet()) {
+      Optional<QueuePartition> partition =
+          cluster
+              .view()
+              .queueOfSource(jobs.getKey())
+              .flatMap(queue -> ServedQueue.ofPartition(cluster, queue, id))
+              .map(queue -> queue.partitions().getFirst());
+      if (partition.isPresent()) {
+        result = result.then(_ -> visitor.visit(partition.get(), found.offsets(), jobs.getValue()));
+      }
+    }
+    return result.map(_ -> found.nextOffset());
+  }
+}
