@@ -61,6 +61,7 @@ class PackageDependenciesTest {
           allow(
               "storage.log",
               "platform.concurrent platform.disk platform.memory storage.record storage.segment"),
+          allow("storage.index", "platform.disk"),
           allow("storage.topic"),
           allow("storage.catalog"),
           allow("storage.bucket", "platform.concurrent platform.disk"),
@@ -131,7 +132,7 @@ class PackageDependenciesTest {
                   "reassignment",
                   "membership",
                   "forwarding",
-                  "scan",
+                  "index scan",
                   "maintenance",
                   "runtime"),
           "service",

@@ -284,4 +284,14 @@ public record Event(
     }
     return bytes;
   }
+
+  /** Returns the id in the headers of a stored record in UTF-8, or null if it has none. */
+  public static byte @Nullable [] storedId(List<Header> headers) {
+    for (Header header : headers.reversed()) {
+      if (header.name().equals(ID_HEADER)) {
+        return header.value();
+      }
+    }
+    return null;
+  }
 }

@@ -1,5 +1,6 @@
 package io.ottla.cluster.maintenance;
 
+import io.ottla.cluster.index.KeyIndexer;
 import java.time.Duration;
 
 /**
@@ -27,4 +28,5 @@ public record MaintenanceStats(
     long repairedRanges,
     Duration scrubAge,
     Duration erasureOverdue,
-    Duration compactionOverdue) {}
+    Duration compactionOverdue,
+    KeyIndexer.Stats keyIndex) {}

@@ -1,6 +1,8 @@
 package io.ottla.content.filter;
 
 import io.ottla.content.filter.Filter.Verdict;
+import io.ottla.content.schema.WireFormat;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
@@ -14,20 +16,34 @@ import java.util.Optional;
  * @param granted the filters of the principal's read grants, of which one must match. Absent if it
  *     may see all events
  * @param requested the client's own filter
+ * @param key the stored key that the client has asked for, which counts as part of its filter
  */
-public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> requested)
+public record ReadFilter(
+    Optional<List<Filter>> granted, Optional<Filter> requested, Optional<ByteBuffer> key)
     implements EventPredicate {
   /** Selects every event. */
   public static final ReadFilter NONE = of(Optional.empty());
+
+  /** Creates a filter for events with any key. */
+  public ReadFilter(Optional<List<Filter>> granted, Optional<Filter> requested) {
+    this(granted, requested, Optional.empty());
+  }
+
+  /** Returns a copy with another requested key. */
+  public ReadFilter withKey(Optional<ByteBuffer> newKey) {
+    return new ReadFilter(granted, requested, newKey);
+  }
 
   /** Returns the filter for a principal that may see all events. */
   public static ReadFilter of(Optional<Filter> requested) {
     return new ReadFilter(Optional.empty(), requested);
   }
 
-  /** Returns the estimated heap size of the requested filter. Those of grants are shared. */
+  /**
+   * Returns the estimated heap size of the requested filter and key. Those of grants are shared.
+   */
   public int memoryBytes() {
-    return requested.map(Filter::memoryBytes).orElse(0);
+    return requested.map(Filter::memoryBytes).orElse(0) + key.map(ByteBuffer::remaining).orElse(0);
   }
 
   /** Returns whether any of the filters refers to the event's key. */
@@ -44,7 +60,7 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
 
   /** Returns whether there is nothing to evaluate. */
   public boolean selectsAll() {
-    return granted.isEmpty() && requested.isEmpty();
+    return granted.isEmpty() && requested.isEmpty() && key.isEmpty();
   }
 
   /**
@@ -69,6 +85,13 @@ public record ReadFilter(Optional<List<Filter>> granted, Optional<Filter> reques
 
   @Override
   public RequiredEqualities requiredEqualities() {
+    if (granted.isEmpty()
+        && key.filter(stored -> WireFormat.schemaId(stored).isEmpty())
+                .map(CelValues::ofBytes)
+                .orElse(null)
+            instanceof String text) {
+      return RequiredEqualities.ofKey(text);
+    }
     return granted
         .map(List::stream)
         .orElseGet(requested::stream)

@@ -3,6 +3,7 @@ package io.ottla.content.filter;
 import dev.cel.common.Operator;
 import dev.cel.common.ast.CelConstant;
 import dev.cel.common.ast.CelExpr;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,8 @@ public final class RequiredEqualities {
 
   /** Bounds the growth of the normal form. Omitting a clause only weakens the condition. */
   private static final int MAX_CLAUSES = 16;
+
+  private static final FieldPath KEY = new FieldPath(FieldPath.KEY, List.of());
 
   private final List<Set<Equality>> clauses;
 
@@ -43,6 +46,28 @@ public final class RequiredEqualities {
 
   List<Set<Equality>> clauses() {
     return clauses;
+  }
+
+  /** Returns the condition that the key is a string. */
+  static RequiredEqualities ofKey(String key) {
+    return new RequiredEqualities(List.of(Set.of(new Equality(KEY, key))));
+  }
+
+  /**
+   * Returns the fewest strings of which a matching event's key must be one, unless it is decoded
+   * with a schema. Returns empty if the condition does not fix the key.
+   */
+  public Optional<List<String>> keys() {
+    return clauses.stream()
+        .filter(clause -> clause.stream().allMatch(equality -> equality.path().equals(KEY)))
+        .min(Comparator.comparingInt(Set::size))
+        .map(
+            clause ->
+                clause.stream()
+                    .map(Equality::scalar)
+                    .filter(String.class::isInstance)
+                    .map(String.class::cast)
+                    .toList());
   }
 
   /** Derives the condition from a checked expression and the value of {@code auth}. */

@@ -7,13 +7,16 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.json.JsonTree;
 import io.ottla.http.json.KnownFields;
+import io.ottla.http.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.model.StartFrom;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -215,6 +218,26 @@ public final class Fields {
       throw invalid("id", "must not be empty");
     }
     return text("id");
+  }
+
+  /**
+   * Returns the stored bytes of the key that {@code key} or {@code key_base64} names, or empty if
+   * both are absent.
+   */
+  public Optional<ByteBuffer> key() throws InvalidJsonException {
+    if (!has("key_base64")) {
+      return has("key")
+          ? Optional.of(ByteBuffer.wrap(Utf8.encode(requiredText("key"), "key")))
+          : Optional.empty();
+    }
+    if (has("key")) {
+      throw invalid("key_base64", "cannot be combined with \"key\"");
+    }
+    try {
+      return Optional.of(ByteBuffer.wrap(Base64.getDecoder().decode(requiredText("key_base64"))));
+    } catch (IllegalArgumentException e) {
+      throw invalid("key_base64", "must be Base64");
+    }
   }
 
   /** Returns the {@code partition} field, or empty if it is absent. */

@@ -16,7 +16,7 @@ public enum CacheBudget {
   SHARE_MEMBERS(4, false),
   VERIFIED_PRODUCERS(2, false),
   TOPIC_PATTERNS(1, false),
-  JOB_IDS(32, true),
+
   PRIVATE_AUTHORITIES(8, true),
 
   /** Holds the indexes of the largest offloaded segment, even with the smallest heap. */

@@ -14,6 +14,7 @@ import io.ottla.service.coordinator.DeletionChecks;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.state.metadata.Topic;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,9 +40,16 @@ public final class ReadResolver {
           .inField("cursor");
     }
 
+    /** Returns a copy that selects only the events with a stored key, if one is given. */
+    public ReadableTopic withKey(Optional<ByteBuffer> key) {
+      return new ReadableTopic(cluster, topic, filter.withKey(key), permissions);
+    }
+
     /** Starts the scan for one response. */
     public FilteredScan startScan(BatchReader batchReader, QuotaTracker quota) {
-      return batchReader.scans().start(filter, _ -> topic.name(), permissions, quota);
+      return batchReader
+          .scans()
+          .start(filter, cluster.keyIndex(), _ -> topic.name(), permissions, quota);
     }
   }
 

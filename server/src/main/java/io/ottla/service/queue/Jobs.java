@@ -55,7 +55,6 @@ public final class Jobs {
   private static final Duration TRANSACTION_WAIT = Duration.ofSeconds(3);
 
   private final RecentBatches batchCache = new RecentBatches();
-  private final JobIdIndex idIndex = new JobIdIndex();
 
   /** Selects jobs in each partition of a {@link ServedQueue}. */
   public sealed interface Selector {
@@ -235,7 +234,7 @@ public final class Jobs {
     Collection<Long> offsets =
         switch (selector) {
           case Selector.ById(String id) ->
-              idIndex.find(reader, id.getBytes(UTF_8), MAX_SELECTED + 1);
+              JobIdSearch.find(reader, id.getBytes(UTF_8), MAX_SELECTED + 1);
           case Selector.ByOffset(long offset) -> List.of(offset);
         };
     ServiceError tooMany =

@@ -1,11 +1,14 @@
 package io.ottla.service.search;
 
+import io.ottla.cluster.api.Candidates;
+import io.ottla.cluster.api.Candidates.Range;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.record.BatchPart;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
@@ -28,7 +31,8 @@ import java.util.function.BooleanSupplier;
  * of the last chunk until they are consumed. Not thread-safe.
  *
  * <p>The log can only be read forwards, so each chunk starts at an estimated offset. The size of a
- * chunk is used to estimate how many offsets the next one should span.
+ * chunk is used to estimate how many offsets the next one should span. If the key is fixed, only
+ * the offsets that the key index selects or does not cover are read.
  *
  * <p>Invariant: between two checks of the time budget, a search processes at most one {@link
  * BatchPart}, and decodes at most one value with a schema. Only a few searches run at a time, so
@@ -59,6 +63,7 @@ final class PartitionSearch {
   private final Deque<StoredRecord> buffered = new ArrayDeque<>();
 
   private final boolean isDeferred;
+  private final Optional<Candidates> candidates;
   private long bufferedBytes;
 
   /** The lowest offset scanned. All matches between it and {@link #nextOffset} are buffered. */
@@ -100,6 +105,11 @@ final class PartitionSearch {
     this.scan = scan;
     this.decoder = decoder;
     this.filter = filter;
+    var id = new PartitionId(source.topicId(), source.partition());
+    this.candidates =
+        criteria.key().isPresent()
+            ? scan.candidates(id, criteria.key().get())
+            : scan.candidates(id);
     this.startOffset =
         Math.max(offsets.logStartOffset(), Math.min(fromOffset, offsets.lastStableOffset()));
     this.nextOffset = Math.min(nextOffset, offsets.lastStableOffset());
@@ -226,7 +236,15 @@ final class PartitionSearch {
     if (isDone()) {
       return List.of();
     }
-    SearchChunk chunk = readChunk();
+    Range range =
+        candidates
+            .map(index -> index.last(source.reader(), startOffset, nextOffset))
+            .orElse(new Range(startOffset, nextOffset, false));
+    nextOffset = range.toOffset();
+    if (range.isEmpty()) {
+      return List.of();
+    }
+    SearchChunk chunk = readChunk(range.fromOffset());
     decodedValuesInChunk = 0;
     decodedBytesInChunk = 0;
     hasAdvanced = false;
@@ -278,9 +296,9 @@ final class PartitionSearch {
     }
   }
 
-  private SearchChunk readChunk() throws IOException {
+  private SearchChunk readChunk(long minOffset) throws IOException {
     while (true) {
-      long fromOffset = Math.max(startOffset, nextOffset - offsetsPerChunk);
+      long fromOffset = Math.max(minOffset, nextOffset - offsetsPerChunk);
       int maxBytes = nextOffset - fromOffset == 1 ? Integer.MAX_VALUE : MAX_CHUNK_BYTES;
       Optional<SearchChunk> chunk = SearchChunk.read(source, fromOffset, nextOffset, maxBytes);
       if (chunk.isPresent()) {

@@ -28,8 +28,9 @@ import java.util.Optional;
  * Searches a topic's events from newest to oldest. Each request scans for up to about a second and
  * returns a cursor from which the next request resumes. Thread-safe.
  *
- * <p>Every search reads and decompresses the log itself. A key filter does not narrow the set of
- * partitions, because producers can choose a partition explicitly, regardless of the key.
+ * <p>Every search reads and decompresses the log itself, apart from what the key index rules out. A
+ * key filter does not narrow the set of partitions, because producers can choose a partition
+ * explicitly, regardless of the key.
  */
 public final class SearchEvents {
   /** The part of the time limit after which a request starts no further chunk. */

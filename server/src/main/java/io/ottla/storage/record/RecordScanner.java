@@ -157,6 +157,11 @@ public final class RecordScanner extends RecordFieldReader {
     return keyStart + Math.max(keyBytes, 0);
   }
 
+  /** Returns a view of the current key, which is empty if there is none. */
+  public ByteBuffer key() {
+    return ByteBuffer.wrap(bytes, keyStart, keyEnd() - keyStart);
+  }
+
   /** Returns whether the current record has a value, that is, whether it is not a tombstone. */
   public boolean hasValue() {
     return valueBytes > NULL_LENGTH;

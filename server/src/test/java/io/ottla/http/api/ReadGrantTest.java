@@ -14,6 +14,7 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import io.ottla.cluster.api.KeyIndex;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.http.server.HttpServer;
@@ -317,7 +318,7 @@ class ReadGrantTest {
         server
             .services()
             .filteredScans()
-            .start(ReadFilter.NONE, _ -> "orders", mallory, QuotaTracker.UNLIMITED);
+            .start(ReadFilter.NONE, KeyIndex.NONE, _ -> "orders", mallory, QuotaTracker.UNLIMITED);
     await().until(() -> server.inFlightRequests() == 0);
 
     try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {

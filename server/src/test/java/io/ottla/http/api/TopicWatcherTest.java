@@ -11,6 +11,7 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.service.consumer.poll.KeyOrder;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
 import io.ottla.service.consumer.poll.PollTopic.TopicRequest;
 import io.ottla.service.consumer.poll.TopicTailer;
@@ -200,7 +201,15 @@ class TopicWatcherTest {
         .services()
         .pollTopic(Permissions.ALL)
         .open(
-            new TopicRequest(Optional.empty(), topic, StartFrom.EARLIEST, cursor, filter, limits));
+            new TopicRequest(
+                Optional.empty(),
+                topic,
+                StartFrom.EARLIEST,
+                cursor,
+                filter,
+                Optional.empty(),
+                KeyOrder.OLDEST,
+                limits));
   }
 
   private static String event(int key, int value) {

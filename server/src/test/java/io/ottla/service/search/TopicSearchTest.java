@@ -2,6 +2,7 @@ package io.ottla.service.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.KeyIndex;
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.cluster.api.TestSchemas;
 import io.ottla.content.filter.ReadFilter;
@@ -220,6 +221,6 @@ class TopicSearchTest {
 
   static FilteredScan unfiltered() {
     return new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
-        .start(ReadFilter.NONE, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
+        .start(ReadFilter.NONE, KeyIndex.NONE, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
   }
 }

@@ -9,6 +9,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.service.consumer.poll.KeyOrder;
 import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
@@ -17,6 +18,7 @@ import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.model.StartFrom;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -62,6 +64,9 @@ final class EventsQuery {
           "text",
           "raw",
           "filter",
+          "key",
+          "key_base64",
+          "order",
           LAST_EVENT_ID);
   private static final List<String> CONSUMER_FIELDS =
       List.of(
@@ -143,7 +148,8 @@ final class EventsQuery {
     if (requested && !isSupported) {
       throw InvalidJsonException.field(
           "cursors",
-          "\"cursors\" requires Accept: application/x-ndjson, or JSON with partition=all.");
+          "\"cursors\" requires Accept: application/x-ndjson, or JSON with partition=all or a"
+              + " key.");
     }
     return requested;
   }
@@ -168,8 +174,12 @@ final class EventsQuery {
    * a read grant on the topic.
    */
   Source source() throws InvalidJsonException, ProblemException {
-    if (fields.hasText("partition", "all")) {
+    fields.rejectNull("key", "key_base64");
+    if (fields.hasText("partition", "all") || hasKey()) {
       return Source.TOPIC;
+    }
+    if (fields.has("order")) {
+      throw fields.invalid("order", "requires \"key\" or \"key_base64\"");
     }
     if (fields.has("partition") || fields.has("offset")) {
       return Source.PARTITION;
@@ -190,20 +200,60 @@ final class EventsQuery {
     return Source.TOPIC;
   }
 
+  private boolean hasKey() {
+    return fields.has("key") || fields.has("key_base64");
+  }
+
   TopicRequest topicRequest() throws InvalidJsonException {
     rejectWithoutConsumer(CONSUMER_FIELDS);
     for (String field : List.of("offset", "until", "topic_id")) {
       if (fields.has(field)) {
-        throw fields.invalid(field, "requires the number of a \"partition\"");
+        throw fields.invalid(
+            field,
+            hasKey() ? "cannot be combined with a key" : "requires the number of a \"partition\"");
       }
     }
+    if (fields.has("partition") && !fields.hasText("partition", "all")) {
+      throw fields.invalid(
+          "partition", "cannot be combined with a key, which is read in all partitions");
+    }
+    Optional<ByteBuffer> key = fields.key();
+    if (key.isPresent() && !key.get().hasRemaining()) {
+      throw fields.invalid(fields.has("key") ? "key" : "key_base64", "must not be empty");
+    }
+    KeyOrder order = order();
     return new TopicRequest(
         fields.text("cluster"),
         fields.requiredText("topic"),
-        fields.startFrom("from").orElse(StartFrom.EARLIEST),
+        fields
+            .startFrom("from")
+            .orElse(order == KeyOrder.OLDEST ? StartFrom.EARLIEST : StartFrom.LATEST),
         lastEventId.isEmpty() ? fields.text("cursor") : Optional.of(lastEventId),
         filter,
+        key,
+        order,
         limits());
+  }
+
+  private KeyOrder order() throws InvalidJsonException {
+    Optional<KeyOrder> order =
+        fields.oneOf("order", KeyOrder.values(), value -> value.name().toLowerCase(Locale.ROOT));
+    if (order.isPresent() && !hasKey()) {
+      throw fields.invalid("order", "requires \"key\" or \"key_base64\"");
+    }
+    if (order.equals(Optional.of(KeyOrder.NEWEST))) {
+      if (fields.startFrom("from").equals(Optional.of(StartFrom.EARLIEST))) {
+        throw fields.invalid("from", "cannot be earliest with order=newest, which reads backwards");
+      }
+      if (fields.has("wait_ms") && !fields.maxWait().isZero()) {
+        throw fields.invalid("wait_ms", "cannot be combined with order=newest, which never waits");
+      }
+      if (format == ResponseFormat.SERVER_SENT_EVENTS) {
+        throw fields.invalid(
+            "order", "cannot be newest with text/event-stream; use application/x-ndjson");
+      }
+    }
+    return order.orElse(KeyOrder.OLDEST);
   }
 
   private void rejectWithoutConsumer(List<String> names) throws InvalidJsonException {
@@ -211,9 +261,8 @@ final class EventsQuery {
       if (fields.has(name)) {
         throw InvalidJsonException.field(
             name,
-            "\""
-                + name
-                + "\" cannot be combined with \"partition\", which reads without a consumer.");
+            "\"%s\" cannot be combined with \"%s\", which reads without a consumer."
+                .formatted(name, hasKey() ? "key" : "partition"));
       }
     }
   }

@@ -152,6 +152,9 @@ final class DeploymentMetrics {
     scrape.add(Metric.EXPIRED_EVENTS, stats.expiredRecords(), cluster);
     scrape.add(Metric.COMPACTIONS, stats.compactions(), cluster);
     scrape.add(Metric.COMPACTED_BYTES, stats.compactedBytes(), cluster);
+    scrape.add(Metric.KEY_INDEX_BYTES, stats.keyIndex().sizeBytes(), cluster);
+    scrape.add(Metric.KEY_INDEX_PENDING, stats.keyIndex().pendingIndexes(), cluster);
+    scrape.add(Metric.KEY_INDEX_SKIPPED_OFFSETS, stats.keyIndex().skippedOffsets(), cluster);
     scrape.add(Metric.SCRUBBED_BYTES, stats.scrubbedBytes(), cluster);
     if (!isSafeMode) { // the scrubber has not loaded its progress
       scrape.add(Metric.SCRUB_AGE, stats.scrubAge().toSeconds(), cluster);

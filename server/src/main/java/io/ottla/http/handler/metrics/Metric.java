@@ -628,6 +628,23 @@ public enum Metric {
       COUNTER,
       "ottla_tiering_downloaded_bytes_total",
       "[experimental] Bytes downloaded into the cache of offloaded segments."),
+  KEY_INDEX_BYTES(
+      GAUGE,
+      "ottla_key_index_bytes",
+      "[experimental] Size of this node's index of keys and job ids.",
+      "cluster"),
+  KEY_INDEX_PENDING(
+      GAUGE,
+      "ottla_key_index_pending_partitions",
+      "[experimental] Partitions in which a reader has found offsets that the key index does not"
+          + " cover, and that are being indexed.",
+      "cluster"),
+  KEY_INDEX_SKIPPED_OFFSETS(
+      COUNTER,
+      "ottla_key_index_skipped_offsets_total",
+      "[experimental] Offsets that lookups in the key index have ruled out, so that readers need"
+          + " not scan them.",
+      "cluster"),
   SCRUBBED_BYTES(
       COUNTER,
       "ottla_scrub_read_bytes_total",

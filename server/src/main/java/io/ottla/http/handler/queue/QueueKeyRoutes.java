@@ -95,22 +95,8 @@ public final class QueueKeyRoutes {
         throw fields.invalid("topic", "is not a topic of this queue");
       }
     }
-    ClearKeyResult cleared =
-        orProblem(ScannedQueues.clearKey(queue, ByteBuffer.wrap(parseKey(fields))));
+    ByteBuffer key = fields.key().orElseThrow(() -> fields.missing("key"));
+    ClearKeyResult cleared = orProblem(ScannedQueues.clearKey(queue, key));
     return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
-  }
-
-  private static byte[] parseKey(Fields fields) throws InvalidJsonException {
-    if (!fields.has("key_base64")) {
-      return fields.requiredText("key").getBytes(UTF_8);
-    }
-    if (fields.has("key")) {
-      throw fields.invalid("key_base64", "cannot be combined with \"key\"");
-    }
-    try {
-      return Base64.getDecoder().decode(fields.requiredText("key_base64"));
-    } catch (IllegalArgumentException e) {
-      throw fields.invalid("key_base64", "must be Base64");
-    }
   }
 }

@@ -268,6 +268,7 @@ public final class MemberPoll implements AutoCloseable {
             .scans()
             .start(
                 filter,
+                consumerRef.cluster().keyIndex(),
                 topicNames::get,
                 consumerRef.authorization().permissions(),
                 limits.quota()));

@@ -146,7 +146,29 @@ final class PollFetcher {
 
   /** Makes one pass over all partitions, and returns whether there is a result to deliver. */
   boolean fetch() {
+    beginPass();
+    for (TopicPartition partition : positions.keySet()) {
+      while (!collector.isFull() && readNextBatches(partition)) {
+        // Keep reading until the partition is exhausted.
+      }
+    }
+    endPass();
+    return hasResult();
+  }
+
+  /** Must precede a pass over the partitions. */
+  void beginPass() {
     collector.clearError();
+    startConfirmations();
+  }
+
+  /** Makes later reads see every append that has been acknowledged by now. */
+  void confirmLeadersAgain() {
+    confirmedSinceNanos = System.nanoTime();
+    startConfirmations();
+  }
+
+  private void startConfirmations() {
     // Start all leadership confirmations up front, so that they run concurrently.
     if (cluster.isMultiNode()) {
       positions
@@ -156,15 +178,32 @@ final class PollFetcher {
                   TopicsSnapshot.dataGroup(cluster, partition)
                       .ifPresent(group -> group.tryLeaderReader(confirmedSinceNanos)));
     }
-    for (TopicPartition partition : positions.keySet()) {
-      while (!collector.isFull() && readNextBatches(partition)) {
-        // Keep reading until the partition is exhausted.
-      }
-    }
+  }
+
+  /** Must follow a pass over the partitions. May block briefly. */
+  void endPass() {
     if (!hasResult()) {
       scan.onEmptyPass();
     }
-    return hasResult();
+  }
+
+  RecordCollector collector() {
+    return collector;
+  }
+
+  FilteredScan scan() {
+    return scan;
+  }
+
+  /** Returns a reader of the partition's leader, or empty if it has none. May block. */
+  Optional<PartitionReader> leader(TopicPartition partition) {
+    return TopicsSnapshot.dataGroup(cluster, partition)
+        .flatMap(group -> group.leaderReader(confirmedSinceNanos));
+  }
+
+  /** Fails the response, unless it has something to deliver. */
+  void fail(ServiceError error) {
+    readError = Optional.of(error);
   }
 
   /** Returns the current position in each partition, as a live view. */
@@ -222,9 +261,7 @@ final class PollFetcher {
    */
   private boolean readNextBatches(TopicPartition partition) {
     Optional<Topic> topic = cluster.view().topic(partition.topicId());
-    Optional<PartitionReader> leader =
-        TopicsSnapshot.dataGroup(cluster, partition)
-            .flatMap(group -> group.leaderReader(confirmedSinceNanos));
+    Optional<PartitionReader> leader = leader(partition);
     if (topic.isEmpty() || leader.isEmpty()) {
       return false;
     }
@@ -249,13 +286,7 @@ final class PollFetcher {
           yield records.nextOffset() > position;
         }
         case RecordRead.OutOfRange(LogOffsets offsets) -> {
-          // A position can be past the log end only after recovery to an older state. Reset it,
-          // since waiting there would skip new events.
-          long resetOffset =
-              position < offsets.logStartOffset()
-                  ? offsets.logStartOffset()
-                  : offsets.lastStableOffset();
-          skipTo(partition, resetOffset);
+          resetPosition(partition, offsets);
           yield true;
         }
         case RecordRead.NoSuchPartition() -> false;
@@ -282,7 +313,7 @@ final class PollFetcher {
    * Detects log truncation by leader epoch, and rewinds the position to the truncation point. The
    * offsets after that point may have been reused for new records that have not been consumed.
    */
-  private void validatePosition(TopicPartition partition, PartitionReader leader) {
+  void validatePosition(TopicPartition partition, PartitionReader leader) {
     Integer leaderEpoch = unvalidatedEpochs.get(partition);
     if (leaderEpoch == null) {
       return;
@@ -295,6 +326,14 @@ final class PollFetcher {
         skipTo(partition, epochEnd.get().endOffset());
       }
     }
+  }
+
+  /** Moves a position that is outside the log, and reports the offsets as skipped. */
+  void resetPosition(TopicPartition partition, LogOffsets offsets) {
+    // A position can be past the log end only after recovery to an older state. Reset it, since
+    // waiting there would skip new events.
+    boolean isDeleted = positions.get(partition) < offsets.logStartOffset();
+    skipTo(partition, isDeleted ? offsets.logStartOffset() : offsets.lastStableOffset());
   }
 
   /** Reports that the start position replaces one whose topic or consumer was deleted. */
@@ -313,7 +352,7 @@ final class PollFetcher {
     updatePosition(partition, offset);
   }
 
-  private void updatePosition(TopicPartition partition, long offset) {
+  void updatePosition(TopicPartition partition, long offset) {
     positions.put(partition, offset);
     updatedPartitions.add(partition);
   }

@@ -17,6 +17,7 @@ import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
+import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,10 @@ public final class PollTopic {
    * A request to read a topic.
    *
    * @param from where to start if there is no cursor
-   * @param cursor a cursor or event id from an earlier read of this topic
+   * @param cursor a cursor or event id from an earlier read of this topic in the same order
+   * @param key the stored key of the events to return, in publish order across partitions
+   * @param order is {@code OLDEST} unless there is a key. With {@code NEWEST}, the read returns the
+   *     events before {@code from}
    */
   public record TopicRequest(
       Optional<String> cluster,
@@ -48,7 +52,15 @@ public final class PollTopic {
       StartFrom from,
       Optional<String> cursor,
       Optional<Filter> filter,
-      ReadLimits limits) {}
+      Optional<ByteBuffer> key,
+      KeyOrder order,
+      ReadLimits limits) {
+    public TopicRequest {
+      if (key.isEmpty() && order != KeyOrder.OLDEST) {
+        throw new IllegalArgumentException("only a read by key has another order");
+      }
+    }
+  }
 
   /**
    * The next events of a topic.
@@ -97,6 +109,7 @@ public final class PollTopic {
   private ServiceResult<TopicTailer> open(TopicRequest request, boolean isStream) {
     return resolver
         .topic(request.cluster(), request.topic(), request.filter())
+        .map(source -> source.withKey(request.key()))
         .then(source -> request.limits().reserveReaderMemory(memoryBytes(source)).map(_ -> source))
         .then(
             source ->
@@ -104,7 +117,13 @@ public final class PollTopic {
                     .map(
                         fetcher ->
                             new TopicTailer(
-                                resolver, source, fetcher, request.limits(), watchers)));
+                                resolver,
+                                source,
+                                fetcher,
+                                request.limits(),
+                                watchers,
+                                batchReader,
+                                request.order())));
   }
 
   private static long memoryBytes(ReadableTopic source) {
@@ -118,12 +137,12 @@ public final class PollTopic {
     }
     Cursor cursor =
         Cursor.decode(request.cursor().get())
-            .filter(decoded -> decoded.memberId().equals(TopicTailer.NO_MEMBER))
+            .filter(decoded -> decoded.memberId().equals(TopicTailer.memberId(request.order())))
             .orElse(null);
     if (cursor == null) {
       return ServiceResult.rejected(invalidCursor());
     }
-    if (isStream && !cursor.positions().isEmpty()) {
+    if (isStream && request.order() == KeyOrder.OLDEST && !cursor.positions().isEmpty()) {
       UUID topicId = cursor.positions().firstKey().topicId();
       if (!source.cluster().canResolve(view -> view.topic(topicId).isPresent())) {
         return ServiceResult.rejected(source.cluster().staleViewError());
@@ -211,6 +230,8 @@ public final class PollTopic {
 
   private static ServiceError invalidCursor() {
     return ServiceError.invalid(
-        "cursor", "invalid cursor: use one from an earlier read with partition=all");
+        "cursor",
+        "invalid cursor: use one from an earlier read with partition=all or a key, in the same"
+            + " order");
   }
 }

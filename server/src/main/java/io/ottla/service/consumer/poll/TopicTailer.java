@@ -11,6 +11,7 @@ import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
 import io.ottla.service.fetch.ReadResolver;
 import io.ottla.service.fetch.ReadResolver.ReadableTopic;
 import io.ottla.service.fetch.StartOffsets;
+import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.cursor.CursorInput;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads all partitions of a topic sequentially, without a consumer. A partition without a position,
- * such as a new one, is read from its start.
+ * such as a new one, is read from its start. A read by key uses a {@link KeyFetcher}.
  *
  * <p>If the filter requires an equality, the tailer is woken by a {@link TopicWatcher}, and only
  * for events that may match. It still evaluates the filter on every event that it returns.
@@ -40,9 +41,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe, except that any thread may call {@link #cancel}.
  */
 public final class TopicTailer implements AutoCloseable {
-  /** The member id in the cursors of topic reads. Consumer ids start at 1. */
-  static final String NO_MEMBER = "0";
-
   private static final long RETRY_BACKOFF_NANOS = Duration.ofMillis(250).toNanos();
 
   private final ReadResolver resolver;
@@ -52,6 +50,10 @@ public final class TopicTailer implements AutoCloseable {
   private final TopicWatchers watchers;
   private final boolean usesWatcher;
 
+  /** Null unless the request has a key. */
+  private final @Nullable KeyFetcher keyFetcher;
+
+  private final KeyOrder order;
   private PollFetcher fetcher;
   private List<TopicPartition> partitions = List.of();
   private TopicWatcher.@Nullable Subscriber subscriber;
@@ -63,21 +65,34 @@ public final class TopicTailer implements AutoCloseable {
       ReadableTopic source,
       PollFetcher fetcher,
       ReadLimits limits,
-      TopicWatchers watchers) {
+      TopicWatchers watchers,
+      BatchReader batchReader,
+      KeyOrder order) {
     this.resolver = resolver;
     this.source = source;
     this.cluster = source.cluster();
     this.fetcher = fetcher;
     this.limits = limits;
     this.watchers = watchers;
+    this.order = order;
+    this.keyFetcher =
+        source.filter().key().isPresent() ? new KeyFetcher(cluster, batchReader, order) : null;
     this.usesWatcher = !source.filter().requiredEqualities().isEmpty();
     this.waiter = cluster.waiters().register(List.of());
   }
 
   /**
+   * Returns the member id in the cursors of topic reads. It differs from all consumer ids, which
+   * start at 1.
+   */
+  static String memberId(KeyOrder order) {
+    return order == KeyOrder.OLDEST ? "0" : "-1";
+  }
+
+  /**
    * Reads the next events, up to the request's limits. Blocks until an event matches, {@code
    * maxWait} expires, the scan limit is reached or {@link #cancel} is called. A partition without a
-   * leader does not fail the read, and keeps its position.
+   * leader does not fail the read, and keeps its position, unless the read is by key.
    */
   public ServiceResult<TopicEvents> next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
@@ -89,10 +104,10 @@ public final class TopicTailer implements AutoCloseable {
       trackNewPartitions();
       resolveMissingPositions();
       skipNonCandidates();
-      boolean hasResult = fetcher.fetch();
+      List<PartitionRecords> records = fetch();
       long remainingNanos = maxWait.toNanos() - (System.nanoTime() - startNanos);
-      if (hasResult || cancelled || remainingNanos <= 0) {
-        return deliver();
+      if (fetcher.hasResult() || isComplete() || cancelled || remainingNanos <= 0) {
+        return deliver(records);
       }
       waiter.await(
           prepareWakeup() ? remainingNanos : Math.min(remainingNanos, RETRY_BACKOFF_NANOS));
@@ -105,19 +120,45 @@ public final class TopicTailer implements AutoCloseable {
    */
   ServiceResult<TopicEvents> poll() throws InterruptedException {
     if (!cluster.isMultiNode()
+        || keyFetcher != null
         || limits.maxWait().isZero()
         || fetcher.positions().size() < source.topic().partitions()) {
       return next(limits.maxWait());
     }
     long startNanos = System.nanoTime();
     return fetcher.fetchPaced(limits)
-        ? deliver()
+        ? deliver(fetchedRecords())
         : next(limits.maxWait().minusNanos(System.nanoTime() - startNanos));
+  }
+
+  /** Returns whether a read from the newest event has returned the oldest one. */
+  public boolean isComplete() {
+    return keyFetcher != null && keyFetcher.isComplete();
+  }
+
+  private List<PartitionRecords> fetch() {
+    if (keyFetcher != null) {
+      return keyFetcher.fetch(fetcher, currentTopic());
+    }
+    var _ = fetcher.fetch();
+    return fetchedRecords();
+  }
+
+  private List<PartitionRecords> fetchedRecords() {
+    return fetcher.runs().entrySet().stream()
+        .map(
+            runs ->
+                new PartitionRecords(source.topic(), runs.getKey().partition(), runs.getValue()))
+        .toList();
+  }
+
+  private Topic currentTopic() {
+    return cluster.view().topic(source.topic().id()).orElse(source.topic());
   }
 
   private void trackNewPartitions() {
     UUID topicId = source.topic().id();
-    int count = cluster.view().topic(topicId).orElse(source.topic()).partitions();
+    int count = currentTopic().partitions();
     if (count <= partitions.size()) {
       return;
     }
@@ -190,19 +231,13 @@ public final class TopicTailer implements AutoCloseable {
     return subscriber.hasReadAllCandidates(offsets());
   }
 
-  private ServiceResult<TopicEvents> deliver() {
+  private ServiceResult<TopicEvents> deliver(List<PartitionRecords> records) {
     PollFetcher completed = fetcher;
     fetcher = completed.nextFetcher(limits, completed.positions().keySet());
     if (completed.error().isPresent()) {
       return ServiceResult.rejected(completed.error().get());
     }
     Topic topic = source.topic();
-    List<PartitionRecords> records = new ArrayList<>();
-    completed
-        .runs()
-        .forEach(
-            (partition, runs) ->
-                records.add(new PartitionRecords(topic, partition.partition(), runs)));
     List<Skipped> skipped = new ArrayList<>();
     completed
         .skipped()
@@ -214,7 +249,10 @@ public final class TopicTailer implements AutoCloseable {
                         gap.fromOffset(),
                         gap.toOffset())));
     Cursor cursor = cursorAfter(completed);
-    var ids = new EventCursors(cursor, completed, List.copyOf(completed.runs().keySet()));
+    List<TopicPartition> partitionOrder =
+        records.stream().map(run -> new TopicPartition(topic.id(), run.partition())).toList();
+    EventIds forward = new EventCursors(cursor, completed, partitionOrder);
+    EventIds ids = order == KeyOrder.OLDEST ? forward : new BackwardIds(forward);
     return ServiceResult.ok(
         new TopicEvents(
             cluster.name(),
@@ -227,7 +265,20 @@ public final class TopicTailer implements AutoCloseable {
             completed.isFull()));
   }
 
-  private static Cursor cursorAfter(PollFetcher completed) {
+  /** A backward read continues before an event, and not after it. */
+  private record BackwardIds(EventIds forward) implements EventIds {
+    @Override
+    public byte[] start() {
+      return forward.start();
+    }
+
+    @Override
+    public byte[] after(int index, long nextOffset) {
+      return forward.after(index, nextOffset - 1);
+    }
+  }
+
+  private Cursor cursorAfter(PollFetcher completed) {
     SortedMap<TopicPartition, Cursor.CursorPosition> positions = new TreeMap<>();
     completed
         .positions()
@@ -236,7 +287,7 @@ public final class TopicTailer implements AutoCloseable {
                 positions.put(
                     partition,
                     new Cursor.CursorPosition(0, offset, completed.leaderEpoch(partition))));
-    return new Cursor(NO_MEMBER, 0, positions, CursorInput.NONE);
+    return new Cursor(memberId(order), 0, positions, CursorInput.NONE);
   }
 
   /** Stops the current read, and all later reads, from waiting for events. */

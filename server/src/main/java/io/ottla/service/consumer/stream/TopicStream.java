@@ -63,6 +63,11 @@ final class TopicStream implements EventStream {
   }
 
   @Override
+  public boolean isComplete() {
+    return tailer.isComplete();
+  }
+
+  @Override
   public void cancel() {
     tailer.cancel();
   }

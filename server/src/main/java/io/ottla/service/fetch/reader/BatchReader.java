@@ -4,20 +4,25 @@ import com.github.benmanes.caffeine.cache.AsyncCache;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
+import io.ottla.cluster.api.Candidates;
+import io.ottla.cluster.api.Candidates.Range;
 import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.state.partition.LogOffsets;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -124,6 +129,16 @@ public final class BatchReader {
       } else {
         nextOffset = Math.max(nextOffset, batch.nextOffset());
       }
+    }
+
+    /** Collects as many of the candidates below an offset as fit. */
+    void collect(CandidateRecords candidates, long endOffset) {
+      List<StoredRecord> records = candidates.between(nextOffset, endOffset);
+      int toIndex = collector.collectCopies(records, 0, runs);
+      nextOffset =
+          toIndex < records.size()
+              ? records.get(toIndex).offset()
+              : Math.min(candidates.toOffset(), endOffset);
     }
 
     /**
@@ -254,8 +269,66 @@ public final class BatchReader {
       return progress.toResult();
     }
     try (var _ = scans.logReadPermits().acquire()) {
-      return readThroughCache(reader, progress, isCacheable);
+      return readIndexed(reader, progress)
+          ? progress.toResult()
+          : readThroughCache(reader, progress, isCacheable);
     }
+  }
+
+  /**
+   * Collects from the offsets that the key index selects, for as long as it covers them.
+   *
+   * @return false if it has not advanced, so that the next batches must be scanned
+   */
+  private static boolean readIndexed(PartitionReader reader, ReadProgress progress)
+      throws IOException {
+    RecordCollector collector = progress.collector;
+    FilteredScan scan = Objects.requireNonNull(collector.scan());
+    var partition = new PartitionId(progress.start.topicId(), progress.start.partition());
+    Candidates candidates = scan.candidates(partition).orElse(null);
+    long endOffset = Math.min(progress.offsets.lastStableOffset(), collector.endOffset());
+    try {
+      while (candidates != null && progress.nextOffset < endOffset && !collector.isFull()) {
+        scan.throttle().release();
+        Range range = candidates.first(reader, progress.nextOffset, endOffset);
+        if (!range.isIndexed()) {
+          break;
+        }
+        progress.nextOffset = range.fromOffset();
+        if (!range.isEmpty()) {
+          Optional<CandidateRecords> read =
+              CandidateRecords.read(reader, partition, range, scan.keys());
+          if (read.isEmpty()) {
+            break;
+          }
+          progress.collect(read.get(), endOffset);
+        }
+        scan.onSkipped(0);
+      }
+    } catch (IOException e) {
+      // Return the records so far. The next read starts with the offset that has failed.
+      if (!progress.isDone()) {
+        throw e;
+      }
+    }
+    return progress.isDone();
+  }
+
+  /**
+   * Like {@link CandidateRecords#read} with the keys of a scan, but uses the tail cache if it has a
+   * batch that starts where the range does.
+   */
+  public Optional<CandidateRecords> readCandidates(
+      PartitionReader reader, UUID historyId, PartitionId id, Range range, FilteredScan scan)
+      throws IOException {
+    long offset = range.fromOffset();
+    Optional<DecodedBatch> cached =
+        offset < reader.compactableBelow(id.topicId(), id.partition())
+            ? Optional.empty()
+            : cachedBatch(new CacheKey(historyId, id.topicId(), id.partition(), offset));
+    return cached.isPresent()
+        ? cached.map(batch -> CandidateRecords.of(batch, scan.keys()))
+        : CandidateRecords.read(reader, id, range, scan.keys());
   }
 
   private RecordRead readThroughCache(

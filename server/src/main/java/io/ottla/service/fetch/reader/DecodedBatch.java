@@ -243,6 +243,11 @@ public final class DecodedBatch {
    * @param to the end index, exclusive; greater than {@code from}
    */
   public record RecordRun(DecodedBatch batch, int from, int to) {
+    /** Returns a run with a copy of one record. */
+    public static RecordRun of(StoredRecord record) {
+      return new RecordRun(copyOf(List.of(record)), 0, 1);
+    }
+
     /** Returns the records of this run. */
     public List<StoredRecord> records() {
       return batch.records().subList(from, to);

@@ -1,5 +1,9 @@
 package io.ottla.service.fetch.reader;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.ottla.cluster.api.Candidates;
+import io.ottla.cluster.api.KeyIndex;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.filter.EventContent;
@@ -7,10 +11,16 @@ import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.security.authentication.QuotaTracker;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.storage.index.IndexQuery;
+import io.ottla.storage.index.IndexQuery.Field;
 import io.ottla.storage.record.StoredRecord;
+import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * Applies a filter to the events that are read for one response, and limits that work. Not
@@ -18,7 +28,7 @@ import java.util.function.Function;
  *
  * <p>The limit is reached after 16 MiB of events that do not match, after {@link
  * FilteredScans#timeLimit} between {@link #resume} and {@link #pause}, or when the principal's
- * quota is exhausted. It is never reached before the first evaluation, so every response makes
+ * quota is exhausted. It is never reached before the read has advanced, so every response makes
  * progress.
  */
 public final class FilteredScan {
@@ -26,6 +36,8 @@ public final class FilteredScan {
 
   private final FilteredScans shared;
   private final ReadFilter filter;
+  private final KeyIndex index;
+  private final Optional<IndexQuery> keys;
   private final boolean usesKey;
   private final boolean usesValue;
   private final Function<UUID, String> topicNames;
@@ -45,11 +57,14 @@ public final class FilteredScan {
   FilteredScan(
       FilteredScans shared,
       ReadFilter filter,
+      KeyIndex index,
       Function<UUID, String> topicNames,
       Semaphore endUserPermit,
       QuotaTracker quota) {
     this.shared = shared;
     this.filter = filter;
+    this.index = index;
+    this.keys = keysOf(filter);
     this.usesKey = filter.usesKey();
     this.usesValue = filter.usesValue();
     this.topicNames = topicNames;
@@ -60,7 +75,43 @@ public final class FilteredScan {
 
   /** Returns a scan with the same filter for the next response. */
   public FilteredScan next() {
-    return new FilteredScan(shared, filter, topicNames, endUserPermit, quota);
+    return new FilteredScan(shared, filter, index, topicNames, endUserPermit, quota);
+  }
+
+  /**
+   * With a grant, only the grant's keys narrow a read. The time that it takes would otherwise
+   * reveal which keys the events of others have.
+   */
+  private static Optional<IndexQuery> keysOf(ReadFilter filter) {
+    if (filter.granted().isEmpty() && filter.key().isPresent()) {
+      return Optional.of(IndexQuery.of(Field.KEY, filter.key().get()));
+    }
+    return filter
+        .requiredEqualities()
+        .keys()
+        .filter(texts -> texts.size() <= IndexQuery.MAX_VALUES)
+        .map(
+            texts ->
+                texts.stream()
+                    .map(text -> ByteBuffer.wrap(text.getBytes(UTF_8)))
+                    .collect(Collectors.toSet()))
+        .map(values -> new IndexQuery(Field.KEY, values, /* includesFramed= */ true));
+  }
+
+  /** Returns the keys that a matching event can have, or empty if the filter does not fix them. */
+  Optional<IndexQuery> keys() {
+    return keys;
+  }
+
+  /** Returns the offsets of a partition that may match, or empty if the filter fixes no keys. */
+  public Optional<Candidates> candidates(PartitionId partition) {
+    return keys.map(query -> new Candidates(index, partition, query));
+  }
+
+  /** Like {@link #candidates(PartitionId)}, for a caller that also requires a stored key. */
+  public Optional<Candidates> candidates(PartitionId partition, ByteBuffer key) {
+    return keysOf(filter.withKey(Optional.of(key)))
+        .map(query -> new Candidates(index, partition, query));
   }
 
   /** Returns whether every event matches, so that {@link #selects} need not be called. */
@@ -101,20 +152,28 @@ public final class FilteredScan {
   /** Evaluates the filter on a decoded record. Never blocks. */
   boolean matches(StoredRecord record) {
     var event = new EventContent(topic, record);
-    Verdict verdict = evaluate(event);
+    Verdict verdict = evaluate(record, event);
     shared.record(verdict);
-    if (verdict != Verdict.MATCH) {
-      skippedBytes += event.sizeBytes();
-      hasSkippedInPass = true;
-    }
-    limitReached |=
-        skippedBytes >= MAX_SKIPPED_BYTES || System.nanoTime() - resumedNanos >= remainingNanos;
+    onSkipped(verdict == Verdict.MATCH ? 0 : event.sizeBytes());
     return verdict == Verdict.MATCH;
   }
 
+  /** Counts bytes that were read and do not match, and checks the limits. */
+  public void onSkipped(long bytes) {
+    skippedBytes += bytes;
+    hasSkippedInPass |= bytes > 0;
+    limitReached |=
+        skippedBytes >= MAX_SKIPPED_BYTES || System.nanoTime() - resumedNanos >= remainingNanos;
+  }
+
   /** The errors of a grant's filter concern foreign events, so only the metric counts them. */
-  private Verdict evaluate(EventContent event) {
+  private Verdict evaluate(StoredRecord record, EventContent event) {
     Verdict granted = filter.evaluateGranted(event);
+    if (granted == Verdict.MATCH
+        && filter.key().isPresent()
+        && !filter.key().get().equals(record.key())) {
+      return Verdict.NO_MATCH;
+    }
     if (granted != Verdict.MATCH || filter.requested().isEmpty()) {
       return granted;
     }

@@ -1,11 +1,14 @@
 package io.ottla.service.fetch.reader;
 
+import io.ottla.cluster.api.KeyIndex;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.EndUserPermits;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.storage.record.DecompressionBusyException;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
@@ -49,17 +52,40 @@ public final class FilteredScans {
   /**
    * Starts the scan for one response.
    *
+   * @param index lets the scan skip offsets if the filter fixes the key
    * @param topicNames returns the name of each topic that is read
    * @param permissions identify an end user, whose scans run one at a time
    * @param quota is charged for the events that do not match, as if they had been sent
    */
   public FilteredScan start(
       ReadFilter filter,
+      KeyIndex index,
       Function<UUID, String> topicNames,
       Permissions permissions,
       QuotaTracker quota) {
     return new FilteredScan(
-        this, filter, topicNames, endUserPermits.forRequest(permissions), quota);
+        this, filter, index, topicNames, endUserPermits.forRequest(permissions), quota);
+  }
+
+  /**
+   * Runs a read that holds batches while it evaluates a scan's filter. Blocks for the permits, and
+   * repeats the read as {@link DecompressionBusyException#retry} does.
+   */
+  public <T> T run(FilteredScan scan, UUID topicId, DecompressionBusyException.Read<T> read)
+      throws IOException {
+    scan.resume(topicId);
+    try {
+      return DecompressionBusyException.retry(
+          () -> {
+            try (var _ = logReadPermits.acquire()) {
+              return read.run();
+            } finally {
+              scan.throttle().release();
+            }
+          });
+    } finally {
+      scan.pause();
+    }
   }
 
   /** Returns how long a filtered read or a search may scan for one response. */

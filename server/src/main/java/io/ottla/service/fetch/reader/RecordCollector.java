@@ -118,6 +118,11 @@ public final class RecordCollector {
     endOffset = offset;
   }
 
+  /** Returns the offset from which records are excluded; see {@link #stopBefore}. */
+  long endOffset() {
+    return endOffset;
+  }
+
   /** Returns whether no more records can be added. */
   public boolean isFull() {
     return error.isPresent()
@@ -296,8 +301,8 @@ public final class RecordCollector {
     return to;
   }
 
-  /** Decodes and filters one record at a time. */
-  private int collectCopies(List<StoredRecord> records, int from, List<RecordRun> runs) {
+  /** Like {@link #collect}, but decodes and filters one record at a time. */
+  int collectCopies(List<StoredRecord> records, int from, List<RecordRun> runs) {
     List<StoredRecord> matches = new ArrayList<>();
     int to = from;
     try {

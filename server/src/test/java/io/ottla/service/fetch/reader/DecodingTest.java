@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.KeyIndex;
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.cluster.api.TestSchemas;
 import io.ottla.cluster.api.ValueDecoder;
@@ -200,7 +201,7 @@ class DecodingTest {
     ReadFilter filter = ReadFilter.of(Filter.compile("key == 'other'").toOptional());
     FilteredScan scan =
         new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
-            .start(filter, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
+            .start(filter, KeyIndex.NONE, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
     var collector = new RecordCollector(schemas, limits(10, 1000), scan);
 
     scan.resume(UUID.randomUUID());
