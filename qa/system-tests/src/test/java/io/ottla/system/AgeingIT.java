@@ -27,7 +27,8 @@ import tools.jackson.databind.node.ObjectNode;
  *
  * <p>Each round adds one batch to each of 400 partitions. A batch is slightly larger than the index
  * interval, which gives the most index entries. Half of the partitions keep one large segment. The
- * others have many small ones, and either a queue or compaction.
+ * others have many small ones, and either a queue or compaction. All topics are read by key, and so
+ * have a key index.
  */
 class AgeingIT {
   private static final Map<String, Integer> PARTITIONS =
@@ -94,6 +95,7 @@ class AgeingIT {
                   .isLessThan(countedBytes + UNCOUNTED_GROWTH_BYTES);
             });
     assertThat(countedBytes).as("the heap for new segments").isPositive();
+    assertThat(metric("ottla_key_index_bytes")).isPositive();
     killAndCheckThatNothingIsLost();
   }
 
@@ -157,6 +159,27 @@ class AgeingIT {
       }
     }
     assertThat(failure.get()).isNull();
+    readByKey();
+  }
+
+  /** A partition gets an index once it has 64 events. */
+  private void readByKey() throws Exception {
+    for (String topic : PARTITIONS.keySet()) {
+      String path = "/events?key=absent&topic=" + topic;
+      JsonNode page = api.get(path).expect(200);
+      while (page.has("scan_limit_reached")) {
+        page = api.get(path + "&cursor=" + page.required("cursor").asString()).expect(200);
+      }
+    }
+    await().until(() -> metric("ottla_key_index_pending_partitions") == 0);
+  }
+
+  private double metric(String name) throws Exception {
+    return api.text("/metrics")
+        .lines()
+        .filter(line -> line.startsWith(name + "{"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+        .sum();
   }
 
   private void acceptJobs() throws Exception {

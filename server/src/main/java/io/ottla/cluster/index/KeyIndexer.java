@@ -110,6 +110,13 @@ public final class KeyIndexer implements KeyIndex, AutoCloseable {
     task.start(Thread.ofVirtual());
   }
 
+  /** Has the indexes of deleted topics removed soon. Does not block. */
+  public void onMetadataChange() {
+    if (!sizesBytes.isEmpty()) {
+      task.wakeUp();
+    }
+  }
+
   @Override
   public IndexLookup find(
       PartitionReader reader,
@@ -152,6 +159,7 @@ public final class KeyIndexer implements KeyIndex, AutoCloseable {
         nextSweepNanos = System.nanoTime() + deadline.checkInterval().toNanos();
         due.addAll(listIndexes());
       }
+      sizesBytes.keySet().stream().filter(id -> topicOf(id).isEmpty()).forEach(due::add);
       long startNanos = System.nanoTime();
       hasMore = false;
       for (IndexId id : due) {

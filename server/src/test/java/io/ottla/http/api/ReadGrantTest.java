@@ -15,6 +15,7 @@ import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.ottla.cluster.api.KeyIndex;
+import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.http.server.HttpServer;
@@ -33,6 +34,9 @@ import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.FilteredScans;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.storage.index.IndexLookup;
+import io.ottla.storage.index.IndexQuery;
 import io.ottla.testkit.EventSource;
 import io.ottla.testkit.HangTimeout;
 import java.net.URI;
@@ -48,6 +52,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AutoClose;
@@ -183,6 +188,47 @@ class ReadGrantTest {
             .ok(200);
 
     assertThat(page.has("filter_errors")).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"mine, ada, own", "mine, bob, ''", "team, bob, shared", "all, bob, foreign shared"})
+  void readByKeyReturnsOnlyGrantedEvents(String groups, String wanted, String expected)
+      throws Exception {
+    String query = "/events?topic=orders&key=" + wanted + "&access_token=" + jwt("ada", groups, 60);
+
+    List<String> oldest = api.get(query).ok(200).findValuesAsString("name");
+    List<String> newest = api.get(query + "&order=newest").ok(200).findValuesAsString("name");
+
+    assertThat(String.join(" ", oldest)).isEqualTo(expected);
+    assertThat(newest).isEqualTo(oldest.reversed());
+  }
+
+  @Test
+  void onlyTheKeysOfItsGrantNarrowARead() {
+    var granted =
+        Filter.compileForGrant("key == auth.sub")
+            .toOptional()
+            .orElseThrow()
+            .withClaims(Map.of("sub", "ada"));
+    var team = Filter.compileForGrant("value.team == 'red'").toOptional().orElseThrow();
+    List<IndexQuery> queries = new ArrayList<>();
+    KeyIndex index =
+        (_, _, query, from, to, _) -> {
+          queries.add(query);
+          return IndexLookup.unindexed(from, to);
+        };
+
+    for (Filter grant : List.of(granted, team)) {
+      var filter =
+          new ReadFilter(
+              Optional.of(List.of(grant)), Optional.empty(), Optional.of(UTF_8.encode("bob")));
+      new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
+          .start(filter, index, _ -> "orders", Permissions.ALL, QuotaTracker.UNLIMITED)
+          .candidates(new PartitionId(new UUID(0, 0), 0))
+          .ifPresent(candidates -> candidates.first(null, 0, 1));
+    }
+
+    assertThat(queries).map(IndexQuery::values).containsExactly(Set.of(UTF_8.encode("ada")));
   }
 
   @Test

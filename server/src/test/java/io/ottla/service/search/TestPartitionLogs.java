@@ -22,15 +22,15 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * A {@link PartitionReader} over the partition logs of one topic, for testing search without
+ * A {@link PartitionReader} over the partition logs of one topic, for testing readers without
  * brokers.
  */
-final class TestPartitionLogs implements PartitionReader, AutoCloseable {
-  static final UUID TOPIC = new UUID(1, 2);
+public final class TestPartitionLogs implements PartitionReader, AutoCloseable {
+  public static final UUID TOPIC = new UUID(1, 2);
 
   private final List<PartitionLog> logs = new ArrayList<>();
 
-  TestPartitionLogs(Path directory, int partitions, LogConfig config) throws IOException {
+  public TestPartitionLogs(Path directory, int partitions, LogConfig config) throws IOException {
     for (int i = 0; i < partitions; i++) {
       logs.add(
           PartitionLog.create(
@@ -38,7 +38,7 @@ final class TestPartitionLogs implements PartitionReader, AutoCloseable {
     }
   }
 
-  PartitionLog log(int partition) {
+  public PartitionLog log(int partition) {
     return logs.get(partition);
   }
 
@@ -88,7 +88,8 @@ final class TestPartitionLogs implements PartitionReader, AutoCloseable {
 
   @Override
   public int epochBefore(UUID topicId, int partition, long offset) {
-    throw new UnsupportedOperationException();
+    PartitionLog log = logs.get(partition);
+    return offset <= 0 || offset > log.endOffset() ? -1 : log.epochs().epochAt(offset - 1);
   }
 
   @Override
@@ -127,7 +128,9 @@ final class TestPartitionLogs implements PartitionReader, AutoCloseable {
 
   @Override
   public Optional<LogInfo> logInfo(UUID topicId, int partition) {
-    throw new UnsupportedOperationException();
+    PartitionLog log = logs.get(partition);
+    return Optional.of(
+        new LogInfo(LogOffsets.of(log), log.sizeBytes(), log.directory(), log.tiering().extent()));
   }
 
   @Override

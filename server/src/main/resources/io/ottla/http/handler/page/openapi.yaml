@@ -1594,13 +1594,15 @@ paths:
       x-stability: stable
       summary: Read events
       description: |
-        There are three ways to read:
+        There are four ways to read:
 
         - **With `partition`**, the request is stateless and returns the events of that partition, starting at an offset. Continue with
           `offset=<next_offset>`.
         - **With `partition=all`**, the request is stateless and returns the events of all partitions. Continue with the returned `cursor`.
           This is the default for a principal that has only a `read` grant on the topic.
-        - **Without `partition`**, a consumer reads all partitions of the topic, or those assigned to it within its `group`. The first
+        - **With `key` or `key_base64`** (experimental), the request is like one with `partition=all`, but returns only the events of that
+          key, in the `order` of their publication. A page without events and without `scan_limit_reached` is the end.
+        - **Otherwise**, a consumer reads all partitions of the topic, or those assigned to it within its `group`. The first
           response contains a new `consumer_id`. Send this id and the `cursor` of the previous response to continue exactly where that
           response ended. Without a `cursor`, the consumer starts at its last commit or seek.
 
@@ -1644,6 +1646,26 @@ paths:
           in: query
           description: Reads this partition without a consumer, or every partition if it is `all`
           schema: {type: string, pattern: '^([0-9]{1,7}|all)$', examples: ['0', all]}
+        - name: key
+          in: query
+          x-stability: experimental
+          description: |
+            Reads the events with this key from all partitions, without a consumer. It is compared with the stored bytes in UTF-8. The read
+            fails with a retriable error while a partition is unavailable.
+          schema: {type: string, minLength: 1}
+        - name: key_base64
+          in: query
+          x-stability: experimental
+          description: Like `key`, for a binary key or one with a schema. It has the stored bytes in Base64, as a read with `raw=true` does.
+          schema: {type: string, minLength: 1}
+        - name: order
+          in: query
+          x-stability: experimental
+          description: |
+            With a key: which events come first. Default: `oldest`. With `newest`, the read starts at the end or before the time `from`, and
+            its cursor continues backwards. It never waits, and with `follow=true` it ends after the oldest event. `newest` is not supported
+            with server-sent events.
+          schema: {type: string, enum: [oldest, newest]}
         - name: offset
           in: query
           description: 'With `partition`: the offset of the first event'
@@ -1704,7 +1726,7 @@ paths:
           in: query
           description: |
             With `application/x-ndjson`: whether to include `{"cursor":"…"}` lines, which mark positions to resume from.
-            With `application/json` and `partition=all`: whether each event has a `cursor`.
+            With `application/json`, and `partition=all` or a key: whether each event has a `cursor`.
           schema: {type: boolean, default: false}
         - name: lastEventId
           in: query
@@ -6895,7 +6917,7 @@ components:
     Events:
       description: |
         A read of one partition has the fields from `topic` to `from_leader`, and a consumer's poll those from `consumer_id` to `skipped`.
-        A read with `partition=all` has `topic`, `cursor` and `skipped`.
+        A read with `partition=all` or a key has `topic`, `cursor` and `skipped`.
       type: object
       required: [cluster, events]
       dependentRequired:
