@@ -35,7 +35,7 @@ final class JobLookup {
 
   JobPage page() {
     if (first >= end) {
-      return new JobPage(List.of(), List.of(), end, false, state.epoch);
+      return new JobPage(List.of(), List.of(), end, false);
     }
     collect();
     jobs.sort(Comparator.comparing(JobRange::range, DeliveryRange.BY_OFFSET));
@@ -44,8 +44,7 @@ final class JobLookup {
     }
     jobs.removeIf(job -> job.range().first() >= end);
     jobs.replaceAll(job -> new JobRange(job.state(), job.range().slice(first, end)));
-    return new JobPage(
-        jobs, state.history.within(first, end).toList(), end, end < requestedEnd, state.epoch);
+    return new JobPage(jobs, state.history.within(first, end).toList(), end, end < requestedEnd);
   }
 
   private void collect() {

@@ -11,10 +11,8 @@ import java.util.stream.Stream;
  * @param history the entries for the page's offsets, oldest first
  * @param nextOffset the exclusive end of the page, which is at most the last stable offset
  * @param hasMore whether the page ended early, because of its size
- * @param epoch changes whenever finished jobs may have become unfinished, as in a reset
  */
-public record JobPage(
-    List<JobRange> jobs, List<Entry> history, long nextOffset, boolean hasMore, long epoch) {
+public record JobPage(List<JobRange> jobs, List<Entry> history, long nextOffset, boolean hasMore) {
   public static final int MAX_RANGES = 1000;
 
   /** Consecutive jobs in the same state. */

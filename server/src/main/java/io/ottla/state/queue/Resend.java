@@ -32,7 +32,6 @@ public record Resend(List<Long> offsets) implements QueueCommand {
     ranges.forEach(range -> state.dead.remove(range.first(), range.end()));
     ranges.forEach(range -> state.unmatched.remove(range.first(), range.end()));
     state.redriven().addAll(ranges);
-    state.advanceEpoch(nowMs);
     ranges.forEach(range -> state.history.add(JobHistory.Type.REDRIVEN, range, nowMs, ""));
     return new ResendResult(returned, unfinished);
   }

@@ -179,7 +179,9 @@ class ReadByKeyTest {
   @Test
   void filterFindsAKeyThatOnlyDecodesToItsString() {
     int schemaId =
-        api.post("/registry/c1/subjects/" + name + "-key/versions", "{\"schema\":\"\\\"string\\\"\"}")
+        api.post(
+                "/registry/c1/subjects/" + name + "-key/versions",
+                "{\"schema\":\"\\\"string\\\"\"}")
             .ok(200)
             .get("id")
             .asInt();
@@ -231,7 +233,8 @@ class ReadByKeyTest {
             () ->
                 topic.skippedBy(
                     () ->
-                        assertThat(valuesOf(api.get(queue + "/jobs?id=often").ok(200).get("events")))
+                        assertThat(
+                                valuesOf(api.get(queue + "/jobs?id=often").ok(200).get("events")))
                             .containsExactly(2000)),
             skipped -> skipped == 999);
   }

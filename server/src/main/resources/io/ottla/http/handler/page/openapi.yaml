@@ -1601,7 +1601,7 @@ paths:
         - **With `partition=all`**, the request is stateless and returns the events of all partitions. Continue with the returned `cursor`.
           This is the default for a principal that has only a `read` grant on the topic.
         - **With `key` or `key_base64`** (experimental), the request is like one with `partition=all`, but returns only the events of that
-          key, in the `order` of their publication. A page without events and without `scan_limit_reached` is the end.
+          key, in the `order` of their publication. A page without events, `skipped` and `scan_limit_reached` is the end.
         - **Otherwise**, a consumer reads all partitions of the topic, or those assigned to it within its `group`. The first
           response contains a new `consumer_id`. Send this id and the `cursor` of the previous response to continue exactly where that
           response ended. Without a `cursor`, the consumer starts at its last commit or seek.
