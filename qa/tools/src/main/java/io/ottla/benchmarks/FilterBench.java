@@ -35,7 +35,7 @@ final class FilterBench implements Callable<Integer> {
   private static final Duration WARM_UP = Duration.ofSeconds(45);
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final List<String> SCAN_FILTERS =
-      List.of("key == 'none'", "value.type == 'paid' && value.cents < 0", "value.missing == 1");
+      List.of("value.type == 'paid' && value.cents < 0", "value.missing == 1");
 
   /** Templates for a filter that the server can index, and for an equivalent one that it cannot. */
   private static final List<String> STREAM_FILTERS = List.of("key == '%s'", "key.endsWith('%s')");

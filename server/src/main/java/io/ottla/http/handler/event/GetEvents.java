@@ -24,9 +24,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Handles {@code GET /events}: reads one partition or all of them if {@code partition} is set, and
- * otherwise polls a consumer. The response is a JSON document, NDJSON or a stream. Parameters may
- * be passed in the query string or in a JSON body.
+ * Handles {@code GET /events}: reads one partition or all of them if {@code partition} is set, the
+ * events of one {@code key}, or else polls a consumer. The response is a JSON document, NDJSON or a
+ * stream. Parameters may be passed in the query string or in a JSON body.
  */
 public final class GetEvents implements RequestHandler {
   private final EventReader reader;
