@@ -238,7 +238,7 @@ public final class IndexFile implements AutoCloseable {
 
   private static int checksum(ByteBuffer buffer, int from, int to) {
     var crc = new CRC32C();
-    crc.update(buffer.array(), from, to - from);
+    crc.update(buffer.array(), buffer.arrayOffset() + from, to - from);
     return (int) crc.getValue();
   }
 

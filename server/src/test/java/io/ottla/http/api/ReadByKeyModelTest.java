@@ -221,7 +221,9 @@ class ReadByKeyModelTest {
     private void awaitIndex() {
       // Enough for an index even if nearly everything has been deleted.
       nextValue += 100;
-topic.publish(nextValue - 100, nextValue,
+      topic.publish(
+          nextValue - 100,
+          nextValue,
           value -> "'key':'k1','timestamp':" + (baseTimestampMs + value));
       topic.awaitIndexed(1);
       await()

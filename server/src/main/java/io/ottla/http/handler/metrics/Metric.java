@@ -1,8 +1,8 @@
 package io.ottla.http.handler.metrics;
 
-import static io.ottla.http.handler.metrics.Metric.Type.COUNTER;
-import static io.ottla.http.handler.metrics.Metric.Type.GAUGE;
-import static io.ottla.http.handler.metrics.Metric.Type.HISTOGRAM;
+import static io.ottla.http.handler.metrics.MetricType.COUNTER;
+import static io.ottla.http.handler.metrics.MetricType.GAUGE;
+import static io.ottla.http.handler.metrics.MetricType.HISTOGRAM;
 
 import java.util.List;
 
@@ -636,14 +636,12 @@ public enum Metric {
   KEY_INDEX_PENDING(
       GAUGE,
       "ottla_key_index_pending_partitions",
-      "[experimental] Partitions in which a reader has found offsets that the key index does not"
-          + " cover, and that are being indexed.",
+      "[experimental] Partitions in which a gap that a reader has met is being indexed.",
       "cluster"),
   KEY_INDEX_SKIPPED_OFFSETS(
       COUNTER,
       "ottla_key_index_skipped_offsets_total",
-      "[experimental] Offsets that lookups in the key index have ruled out, so that readers need"
-          + " not scan them.",
+      "[experimental] Offsets that lookups in the key index have ruled out.",
       "cluster"),
   SCRUBBED_BYTES(
       COUNTER,
@@ -668,28 +666,21 @@ public enum Metric {
       "[experimental] Corrupt ranges repaired from another replica.",
       "cluster");
 
-  /** The Prometheus metric types in use. */
-  public enum Type {
-    COUNTER,
-    GAUGE,
-    HISTOGRAM
-  }
-
-  private final Type type;
+  private final MetricType type;
   private final String fullName;
   private final String help;
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<String> labels;
 
-  Metric(Type type, String fullName, String help, String... labels) {
+  Metric(MetricType type, String fullName, String help, String... labels) {
     this.type = type;
     this.fullName = fullName;
     this.help = help;
     this.labels = List.of(labels);
   }
 
-  public Type type() {
+  public MetricType type() {
     return type;
   }
 

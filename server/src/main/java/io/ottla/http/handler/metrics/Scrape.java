@@ -88,7 +88,7 @@ final class Scrape {
   }
 
   private static MetricSnapshot snapshot(Metric metric, Map<List<String>, Double> series) {
-    if (metric.type() == Metric.Type.COUNTER) {
+    if (metric.type() == MetricType.COUNTER) {
       List<CounterDataPointSnapshot> points = new ArrayList<>(series.size());
       series.forEach(
           (labels, value) ->
@@ -132,7 +132,7 @@ final class Scrape {
 
   private static MetricMetadata metadata(Metric metric) {
     String name = metric.fullName();
-    if (metric.type() == Metric.Type.COUNTER) {
+    if (metric.type() == MetricType.COUNTER) {
       name = name.substring(0, name.length() - "_total".length());
     }
     return new MetricMetadata(name, metric.help(), unit(name));
