@@ -14,7 +14,7 @@ import org.openapitools.client.api.ReadingApi;
 import org.openapitools.client.api.TopicsApi;
 import org.openapitools.client.model.AckRequest;
 import org.openapitools.client.model.Commit;
-import org.openapitools.client.model.DeadLetterSelection;
+import org.openapitools.client.model.JobSelection;
 import org.openapitools.client.model.Event;
 import org.openapitools.client.model.NewCluster;
 import org.openapitools.client.model.NewEvent;
@@ -88,7 +88,7 @@ public final class Client {
     expect(List.of(), queues.ackEvents(QUEUE, CLUSTER, ack).getLost());
     var queue = queues.getQueue(QUEUE, CLUSTER);
     expect(List.of(1L, 1L), List.of(queue.getAccepted(), queue.getDead()));
-    DeadLetterSelection all = new DeadLetterSelection().all(true);
+    JobSelection all = new JobSelection().all(true);
     expect(1L, queues.redriveDeadLetters(QUEUE, all, CLUSTER).getCount());
   }
 

@@ -40,7 +40,7 @@ def work_queue():
     assert queues.ack_events("python-jobs", cluster="python", ack_request=ack).lost == []
     queue = queues.get_queue("python-jobs", cluster="python")
     assert (queue.accepted, queue.dead) == (1, 1), queue
-    selection = ottla.DeadLetterSelection(all=True)
+    selection = ottla.JobSelection(all=True)
     assert queues.redrive_dead_letters("python-jobs", cluster="python", dead_letter_selection=selection).count == 1
 
 

@@ -92,6 +92,11 @@ class JobsAndWebhooksIT {
 
     assertThat(run("job list keyed dead")).hasLineCount(3);
     assertThat(run("queue list")).contains("keyed c1 dead_letters");
+    assertThat(run("job list keyed dead --by-error")).contains("2 its key was cleared");
+    assertThat(run("job discard keyed --key ada --error cleared --dry-run --json"))
+        .contains("\"count\":2");
+    assertThat(run("job discard keyed --filter value>1 --json")).contains("\"count\":1");
+    assertThat(run("job list keyed --state dead --key ada")).hasLineCount(2);
     assertThat(run("queue alter keyed --filter= --json")).contains("\"filter\":null");
   }
 

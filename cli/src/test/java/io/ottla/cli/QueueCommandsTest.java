@@ -41,6 +41,15 @@ class QueueCommandsTest {
   }
 
   @Test
+  void changeByConditionsShowsItsCountFirst() {
+    shell.server.stub("POST /queue/q/cancel", 200, "{\"count\":7,\"skipped\":2,\"jobs\":[]}");
+
+    assertThat(shell.run("job", "cancel", "q", "--state=retrying", "--error=timeout").err())
+        .containsSubsequence("jobs to cancel: 7", "jobs cancelled: 7", "of their state: 2");
+    assertThat(shell.run("job", "cancel", "q", "a", "--key=k").exitCode()).isEqualTo(2);
+  }
+
+  @Test
   void listFollowsTheNextCursor() {
     String page =
         "{\"groups\":[{\"group\":\"%s\",\"cluster\":\"c\",\"state\":\"empty\",\"generation\":1,\"active_members\":0}],\"next_cursor\":%s}";

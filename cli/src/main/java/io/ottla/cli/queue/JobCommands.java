@@ -2,8 +2,9 @@ package io.ottla.cli.queue;
 
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Confirmation;
-import io.ottla.cli.terminal.LowerCaseEnumConverter;
+import io.ottla.cli.terminal.JsonObject;
 import io.ottla.cli.terminal.QuantityConverter;
+import io.ottla.cli.terminal.Table;
 import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.admin.ChangedJobs;
 import io.ottla.client.admin.JobDescription;
@@ -14,7 +15,7 @@ import io.ottla.client.admin.SettledJobs;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,46 +39,56 @@ import picocli.CommandLine.Parameters;
 public final class JobCommands {
   private JobCommands() {}
 
-  enum State {
-    READY,
-    SCHEDULED,
-    IN_FLIGHT,
-    RETRYING,
-    BLOCKED,
-    UNSCANNED,
-    DEAD
-  }
-
-  static final class StateConverter extends LowerCaseEnumConverter<State> {
-    StateConverter() {
-      super(State.class);
-    }
-  }
-
   @Command(
       name = "list",
       description = {
-        "Lists a queue's jobs in one state, by topic, partition and offset.",
+        "Lists a queue's unfinished jobs and dead letters, by topic, partition and offset.",
         "Stability: stable."
       })
   static final class JobList extends QueueCommands.QueueSubcommand {
     @Parameters(
         index = "1",
+        arity = "0..1",
         paramLabel = "STATE",
-        converter = StateConverter.class,
-        completionCandidates = StateConverter.class,
-        description = "One of ${COMPLETION-CANDIDATES}.")
-    private State state;
+        converter = ConditionOptions.StateConverter.class,
+        completionCandidates = ConditionOptions.StateConverter.class,
+        description = "Short for --state.")
+    private ConditionOptions.@Nullable State state;
+
+    @Mixin private ConditionOptions conditions;
+
+    @Option(names = "--by-error", description = "Count the jobs by their last error instead.")
+    private boolean byError;
 
     @Mixin private LimitOption limit;
 
     @Override
     protected void run(OttlaAdmin admin) {
+      if (state != null && conditions.state != null) {
+        throw CommandFailure.usage("specify the state only once");
+      }
+      conditions.state = state != null ? state : conditions.state;
       Jobs client = admin.jobs(cluster.name());
-      String stateName = state.name().toLowerCase(Locale.ROOT);
+      if (byError) {
+        printErrors(client.countByError(name, conditions.selector()));
+        return;
+      }
       List<JobDescription> jobs =
-          limit.read(console(), (size, cursor) -> client.list(name, stateName, size, cursor));
+          limit.read(
+              console(), (size, cursor) -> client.list(name, conditions.selector(), size, cursor));
       print(jsonList("events", jobs, JobDescription::json), QueueTables.jobs(jobs));
+    }
+
+    private void printErrors(Map<String, Long> counts) {
+      List<Map.Entry<String, Long>> groups = limit.first(console(), List.copyOf(counts.entrySet()));
+      Table table = new Table("JOBS", "LAST ERROR");
+      groups.forEach(group -> table.addRow(group.getValue(), group.getKey()));
+      print(jsonList("errors", groups, JobList::toJson), table);
+    }
+
+    private static String toJson(Map.Entry<String, Long> group) {
+      String error = group.getKey().isEmpty() ? "null" : JsonObject.quote(group.getKey());
+      return "{\"error\":" + error + ",\"count\":" + group.getValue() + "}";
     }
   }
 
@@ -94,11 +105,16 @@ public final class JobCommands {
 
     @Mixin private PositionOptions position;
 
-    boolean hasSelector() {
-      return id != null
-          || position.topic != null
-          || position.partition != null
-          || position.offset != null;
+    boolean hasName() {
+      return id != null || position.offset != null;
+    }
+
+    boolean hasScope() {
+      return position.topic != null || position.partition != null;
+    }
+
+    JobSelector withinScope(JobSelector selector) {
+      return selector.within(position.topic, position.partition);
     }
 
     JobSelector selector() {
@@ -112,34 +128,6 @@ public final class JobCommands {
         return JobSelector.at(position.topic, position.partition, position.offset);
       }
       throw CommandFailure.usage("specify either an id, or --topic, --partition and --offset");
-    }
-
-    void reportChange(ChangedJobs result) {
-      String change = result.dueAt() == null ? "cancelled" : "due at " + result.dueAt();
-      for (ChangedJobs.Position job : result.jobs()) {
-        console()
-            .printMessage(
-                "offset %s of %s-%s is %s"
-                    .formatted(job.offset(), job.topic(), job.partition(), change));
-      }
-      reportUnreadable(result.unreadable());
-      if (json()) {
-        console().printLine(result.json());
-      }
-    }
-
-    void reportUnreadable(List<ChangedJobs.UnreadableJobs> unreadable) {
-      for (ChangedJobs.UnreadableJobs jobs : unreadable) {
-        console()
-            .printMessage(
-                "could not read %s jobs at offsets %s to %s of %s-%s, which may have this id too"
-                    .formatted(
-                        jobs.count(),
-                        jobs.firstOffset(),
-                        jobs.lastOffset(),
-                        jobs.topic(),
-                        jobs.partition()));
-      }
     }
   }
 
@@ -156,37 +144,153 @@ public final class JobCommands {
     }
   }
 
+  /**
+   * Base class of the subcommands that change jobs. If conditions or {@code --all} select them, it
+   * shows their number first.
+   *
+   * @param <T> the result of the change
+   */
+  abstract static class ChangeSubcommand<T> extends JobSubcommand {
+    @Mixin private ConditionOptions conditions;
+
+    @Option(names = "--all", description = "Select all jobs to which the command applies.")
+    private boolean all;
+
+    @Option(names = "--dry-run", description = "Only count the jobs that would be changed.")
+    private boolean dryRun;
+
+    @Mixin private Confirmation confirmation;
+
+    private final String verb;
+    private final boolean removesJobs;
+
+    ChangeSubcommand(String verb, boolean removesJobs) {
+      this.verb = verb;
+      this.removesJobs = removesJobs;
+    }
+
+    abstract T change(Jobs jobs, JobSelector selector);
+
+    abstract long countOf(T result);
+
+    abstract String jsonOf(T result);
+
+    abstract void reportChange(T result);
+
+    @Override
+    protected final void run(OttlaAdmin admin) {
+      int selectors = (hasName() ? 1 : 0) + (conditions.isEmpty() ? 0 : 1) + (all ? 1 : 0);
+      if (selectors != 1 || (all && hasScope())) {
+        throw CommandFailure.usage(
+            "select jobs in one way: by an id, by --topic, --partition and --offset, by any of"
+                + " --state, --key, --filter and --error, or with --all");
+      }
+      JobSelector selector = hasName() ? selector() : withinScope(conditions.selector());
+      Jobs jobs = admin.jobs(cluster.name());
+      if (dryRun || !hasName()) {
+        T counted = change(jobs.dryRun(), selector);
+        String message = "jobs to " + verb + ": " + countOf(counted);
+        if (dryRun || countOf(counted) == 0) {
+          report(message, jsonOf(counted));
+          return;
+        }
+        console().printMessage(message);
+        confirm(confirmation, () -> verb + " these jobs of queue " + name + "?");
+      } else if (removesJobs) {
+        confirm(confirmation, () -> verb + " this job of queue " + name + "?");
+      }
+      reportChange(change(jobs, selector));
+    }
+
+    void reportUnreadable(List<ChangedJobs.UnreadableJobs> unreadable) {
+      for (ChangedJobs.UnreadableJobs jobs : unreadable) {
+        console()
+            .printMessage(
+                "could not read %s jobs at offsets %s to %s of %s-%s, which may be selected too"
+                    .formatted(
+                        jobs.count(),
+                        jobs.firstOffset(),
+                        jobs.lastOffset(),
+                        jobs.topic(),
+                        jobs.partition()));
+      }
+    }
+  }
+
+  /** Base class of the subcommands that cancel or reschedule jobs. */
+  abstract static class WaitingJobSubcommand extends ChangeSubcommand<ChangedJobs> {
+    WaitingJobSubcommand(String verb, boolean removesJobs) {
+      super(verb, removesJobs);
+    }
+
+    @Override
+    long countOf(ChangedJobs result) {
+      return result.count();
+    }
+
+    @Override
+    String jsonOf(ChangedJobs result) {
+      return result.json();
+    }
+
+    @Override
+    void reportChange(ChangedJobs result) {
+      String change = result.dueAt() == null ? "cancelled" : "due at " + result.dueAt();
+      if (hasName()) {
+        for (ChangedJobs.Position job : result.jobs()) {
+          console()
+              .printMessage(
+                  "offset %s of %s-%s is %s"
+                      .formatted(job.offset(), job.topic(), job.partition(), change));
+        }
+      } else {
+        console().printMessage("jobs " + change + ": " + result.count());
+      }
+      if (result.skipped() > 0) {
+        console().printMessage("jobs skipped because of their state: " + result.skipped());
+      }
+      reportUnreadable(result.unreadable());
+      if (json()) {
+        console().printLine(result.json());
+      }
+    }
+  }
+
   @Command(
       name = "cancel",
       description = {
-        "Cancels a job that no worker has, or discards a dead letter.",
+        "Cancels jobs that no worker has, or discards dead letters.",
         "Stability: stable."
       })
-  static final class JobCancel extends JobSubcommand {
-    @Mixin private Confirmation confirmation;
+  static final class JobCancel extends WaitingJobSubcommand {
+    JobCancel() {
+      super("cancel", /* removesJobs= */ true);
+    }
 
     @Override
-    protected void run(OttlaAdmin admin) {
-      JobSelector selector = selector();
-      confirm(confirmation, () -> "cancel this job of queue " + name + "?");
-      reportChange(admin.jobs(cluster.name()).cancel(name, selector));
+    ChangedJobs change(Jobs jobs, JobSelector selector) {
+      return jobs.cancel(name, selector);
     }
   }
 
   @Command(
       name = "run-now",
-      description = {"Makes a scheduled or retrying job due.", "Stability: stable."})
-  static final class JobRunNow extends JobSubcommand {
+      description = {"Makes scheduled or retrying jobs due.", "Stability: stable."})
+  static final class JobRunNow extends WaitingJobSubcommand {
+    JobRunNow() {
+      super("run", /* removesJobs= */ false);
+    }
+
     @Override
-    protected void run(OttlaAdmin admin) {
-      reportChange(admin.jobs(cluster.name()).reschedule(name, selector(), Duration.ZERO));
+    ChangedJobs change(Jobs jobs, JobSelector selector) {
+      return jobs.reschedule(name, selector, Duration.ZERO);
     }
   }
 
   @Command(
       name = "reschedule",
-      description = {"Changes a job's due time.", "Stability: stable."})
-  static final class JobReschedule extends JobSubcommand {
+      description = {"Changes the due time of jobs.", "Stability: stable."})
+  static final class JobReschedule extends WaitingJobSubcommand {
     @Option(
         names = "--delay",
         paramLabel = "DURATION",
@@ -201,42 +305,49 @@ public final class JobCommands {
         description = "Due time: 2026-01-31T12:00Z, or epoch milliseconds.")
     private @Nullable Long dueAtMs;
 
+    JobReschedule() {
+      super("reschedule", /* removesJobs= */ false);
+    }
+
     @Override
-    protected void run(OttlaAdmin admin) {
-      Jobs jobs = admin.jobs(cluster.name());
+    ChangedJobs change(Jobs jobs, JobSelector selector) {
       if (delayMs != null && dueAtMs == null) {
-        reportChange(jobs.reschedule(name, selector(), Duration.ofMillis(delayMs)));
-      } else if (dueAtMs != null && delayMs == null) {
-        reportChange(jobs.reschedule(name, selector(), Instant.ofEpochMilli(dueAtMs)));
-      } else {
-        throw CommandFailure.usage("specify either --delay or --due-at");
+        return jobs.reschedule(name, selector, Duration.ofMillis(delayMs));
       }
+      if (dueAtMs != null && delayMs == null) {
+        return jobs.reschedule(name, selector, Instant.ofEpochMilli(dueAtMs));
+      }
+      throw CommandFailure.usage("specify either --delay or --due-at");
     }
   }
 
-  /** Base class of the subcommands that act on selected dead letters, or on all. */
-  abstract static class DeadLetterSubcommand extends JobSubcommand {
-    @Option(names = "--all", description = "Select all dead letters of the queue.")
-    boolean all;
+  /** Base class of the subcommands that act on dead letters. */
+  abstract static class DeadLetterSubcommand extends ChangeSubcommand<SettledJobs> {
+    private final String participle;
 
-    @Mixin Confirmation confirmation;
-
-    /** Returns the selector, or null for {@code --all}. */
-    @Nullable JobSelector selectorUnlessAll() {
-      if (all == hasSelector()) {
-        throw CommandFailure.usage(
-            "specify one of an id, --topic with --partition and --offset, or --all");
-      }
-      return all ? null : selector();
+    DeadLetterSubcommand(String verb, String participle, boolean removesJobs) {
+      super(verb, removesJobs);
+      this.participle = participle;
     }
 
-    void reportSettled(String verb, SettledJobs result) {
+    @Override
+    long countOf(SettledJobs result) {
+      return result.count();
+    }
+
+    @Override
+    String jsonOf(SettledJobs result) {
+      return result.json();
+    }
+
+    @Override
+    void reportChange(SettledJobs result) {
       reportUnreadable(result.unreadable());
-      if (!all && result.count() == 0) {
+      if (hasName() && result.count() == 0) {
         throw CommandFailure.notFound(
-            "no job was " + verb + ", because none of the selected ones is a dead letter");
+            "no job was " + participle + ", because none of the selected ones is a dead letter");
       }
-      report("jobs " + verb + ": " + result.count(), result.json());
+      report("jobs " + participle + ": " + result.count(), result.json());
       for (ChangedJobs.Position job : result.unfinished()) {
         console()
             .printMessage(
@@ -250,15 +361,13 @@ public final class JobCommands {
       name = "redrive",
       description = {"Requeues dead letters for delivery.", "Stability: stable."})
   static final class JobRedrive extends DeadLetterSubcommand {
+    JobRedrive() {
+      super("redrive", "requeued", /* removesJobs= */ false);
+    }
+
     @Override
-    protected void run(OttlaAdmin admin) {
-      JobSelector selector = selectorUnlessAll();
-      if (selector == null) {
-        confirm(confirmation, () -> "deliver all dead letters of queue " + name + " again?");
-      }
-      Jobs jobs = admin.jobs(cluster.name());
-      reportSettled(
-          "requeued", selector == null ? jobs.redriveAll(name) : jobs.redrive(name, selector));
+    SettledJobs change(Jobs jobs, JobSelector selector) {
+      return jobs.redrive(name, selector);
     }
   }
 
@@ -269,15 +378,13 @@ public final class JobCommands {
         "Stability: stable."
       })
   static final class JobDiscard extends DeadLetterSubcommand {
+    JobDiscard() {
+      super("discard", "discarded", /* removesJobs= */ true);
+    }
+
     @Override
-    protected void run(OttlaAdmin admin) {
-      JobSelector selector = selectorUnlessAll();
-      confirm(
-          confirmation,
-          () -> "discard " + (all ? "all dead letters" : "this job") + " of queue " + name + "?");
-      Jobs jobs = admin.jobs(cluster.name());
-      reportSettled(
-          "discarded", selector == null ? jobs.discardAll(name) : jobs.discard(name, selector));
+    SettledJobs change(Jobs jobs, JobSelector selector) {
+      return jobs.discard(name, selector);
     }
   }
 }

@@ -25,9 +25,7 @@ final class LimitOption {
    * @param readPage takes the page size, and a cursor that is null for the first page
    */
   <T> List<T> read(Console console, BiFunction<Integer, @Nullable String, Listing<T>> readPage) {
-    if (limit < 1) {
-      throw CommandFailure.usage("--limit must be positive");
-    }
+    validate();
     List<T> items = new ArrayList<>();
     String cursor = null;
     do {
@@ -36,8 +34,27 @@ final class LimitOption {
       cursor = page.nextCursor();
     } while (cursor != null && items.size() < limit);
     if (cursor != null) {
-      console.printMessage("ottla: stopped after " + limit + " entries; raise --limit to see more");
+      reportMore(console);
     }
     return items;
+  }
+
+  /** Returns the items up to the limit, and reports if there are more. */
+  <T> List<T> first(Console console, List<T> items) {
+    validate();
+    if (items.size() > limit) {
+      reportMore(console);
+    }
+    return items.subList(0, Math.min(limit, items.size()));
+  }
+
+  private void validate() {
+    if (limit < 1) {
+      throw CommandFailure.usage("--limit must be positive");
+    }
+  }
+
+  private void reportMore(Console console) {
+    console.printMessage("ottla: stopped after " + limit + " entries; raise --limit to see more");
   }
 }

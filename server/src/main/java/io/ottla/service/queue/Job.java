@@ -35,6 +35,13 @@ public record Job(QueueEvent event, JobState state, List<Entry> history) {
     return isKnown ? Optional.of(Instant.ofEpochMilli(dueMs)) : Optional.empty();
   }
 
+  /** Returns whether this is a dead letter, or becomes one instead of its next delivery. */
+  boolean isExhausted() {
+    int maxDeliveries = event.partition().rules().retry().maxDeliveries();
+    return state == JobState.DEAD
+        || (state.isWaiting() && event.range().deliveries() >= maxDeliveries);
+  }
+
   /** Returns when the lease of a job in flight expires, unless it is renewed. */
   public Optional<Instant> leaseExpiresAt() {
     return state == JobState.IN_FLIGHT
@@ -44,12 +51,16 @@ public record Job(QueueEvent event, JobState state, List<Entry> history) {
 
   /** Returns the reason for the last failure. Empty if none was given, or it has been evicted. */
   public Optional<String> lastError() {
-    DeliveryRange range = event.range();
+    return lastErrorOf(event.range().slice(event.offset(), event.offset() + 1), history);
+  }
+
+  /** Returns the {@link #lastError} of a range's first job. The history may cover others too. */
+  static Optional<String> lastErrorOf(DeliveryRange range, List<Entry> history) {
     if (!range.reason().isEmpty()) {
       return Optional.of(range.reason());
     }
     return history.reversed().stream()
-        .filter(entry -> entry.type() == JobHistory.Type.FAILED)
+        .filter(entry -> entry.type() == JobHistory.Type.FAILED && entry.covers(range.first()))
         .findFirst()
         .map(Entry::reason)
         .filter(reason -> !reason.isEmpty());

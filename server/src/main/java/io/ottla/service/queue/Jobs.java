@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
@@ -16,14 +17,14 @@ import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
-import io.ottla.state.queue.JobPage;
-import io.ottla.state.queue.JobPage.JobRange;
+import io.ottla.service.queue.JobSelector.ById;
+import io.ottla.service.queue.JobSelector.ByPosition;
+import io.ottla.service.queue.JobSelector.Named;
 import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueState;
-import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
 import io.ottla.storage.record.DueTime;
@@ -31,39 +32,22 @@ import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
 
 /**
- * Lists, finds, cancels and reschedules the jobs of a queue on which the caller has been
+ * Finds and changes the jobs that a request names, in a queue on which the caller has been
  * authorized. All methods block. Thread-safe.
  */
 public final class Jobs {
-  /** The maximum number of jobs that one id may select. */
+  /** The maximum number of jobs that one request may name. */
   public static final int MAX_SELECTED = 1000;
-
-  /** The number of offsets after which a listing returns, even if few of them had a job. */
-  private static final int MAX_EXAMINED_OFFSETS = 50_000;
 
   private static final Duration TRANSACTION_WAIT = Duration.ofSeconds(3);
 
   private final RecentBatches batchCache = new RecentBatches();
-
-  /** Selects jobs in each partition of a {@link ServedQueue}. */
-  public sealed interface Selector {
-    /** Selects the unfinished, dead and recently cancelled jobs that were published with an id. */
-    record ById(String id) implements Selector {}
-
-    /** Selects the job at an offset, in any state. */
-    record ByOffset(long offset) implements Selector {}
-  }
 
   /**
    * A page of a listing. Its key is that of a {@link QueuePosition}.
@@ -73,7 +57,7 @@ public final class Jobs {
   public record Listing(Page<Job> page, List<UnreadableJobs> unreadable) {}
 
   /**
-   * The jobs that a {@link Selector} has found.
+   * The jobs that a {@link Named} selector has found.
    *
    * @param unreadable the jobs that were skipped, of which some may have the id too
    * @param bucketError the reason, if it is an outage and not known damage
@@ -92,46 +76,14 @@ public final class Jobs {
     }
 
     /** Fails during an outage, because a skipped job with the same id would run unchanged. */
-    private ServiceResult<Changes> toChanges(ServiceResult<List<Position>> changed) {
+    private ServiceResult<JobChanges> toChanges(ServiceResult<List<Position>> changed) {
       if (changed instanceof ServiceResult.Ok<?> && bucketError.isPresent()) {
         String text = "the readable jobs were changed, but " + UnreadableJobs.describe(unreadable);
         return ServiceResult.rejected(bucketError.get().withContext(text));
       }
-      return changed.mapError(this::explain).map(positions -> new Changes(positions, unreadable));
-    }
-  }
-
-  /**
-   * The jobs that were cancelled or rescheduled.
-   *
-   * @param unreadable the damaged jobs, which become dead letters and may have the id too
-   */
-  public record Changes(List<Position> jobs, List<UnreadableJobs> unreadable) {}
-
-  /**
-   * The result of redriving or discarding dead letters.
-   *
-   * @param unfinished the selected jobs that a discard has left in the queue, because they are not
-   *     dead letters
-   */
-  public record Settled(long count, List<Position> unfinished) {}
-
-  /** Selects the dead letters to redrive or discard. */
-  public sealed interface DeadLetters {
-    /** Selects all dead letters of the queue. */
-    record All() implements DeadLetters {}
-
-    /** Selects the dead letters at these offsets of each partition. */
-    record Listed(Map<QueueKey, List<Long>> offsets) implements DeadLetters {}
-
-    /** Selects the dead letters at these positions. */
-    static DeadLetters at(List<Position> jobs) {
-      return new Listed(
-          jobs.stream()
-              .collect(
-                  Collectors.groupingBy(
-                      job -> job.partition().key(),
-                      Collectors.mapping(Position::offset, Collectors.toList()))));
+      return changed
+          .mapError(this::explain)
+          .map(positions -> changesOf(positions, jobs.size() - positions.size(), unreadable));
     }
   }
 
@@ -143,34 +95,13 @@ public final class Jobs {
     }
   }
 
-  private interface Read<T> {
+  interface Read<T> {
     T from(JobReader reader) throws IOException;
   }
 
-  /**
-   * Lists the jobs in a tracked state, by topic, partition and offset. Corrupt events are only
-   * counted.
-   */
-  public ServiceResult<Listing> list(
-      ServedQueue queue, JobState state, QueuePosition from, ReadLimits limits) {
-    var matcher = new JobMatcher(queue.cluster());
-    Lister lister = new Lister(state, new RecordCollector(queue.cluster(), limits));
-    for (QueuePartition partition : from.remainingPartitions(queue)) {
-      long first = from.firstOffsetIn(partition);
-      switch (readAndCollect(
-          partition, matcher, lister.collector, reader -> lister.addFrom(reader, first))) {
-        case ServiceResult.Rejected<Long>(ServiceError error) -> {
-          return ServiceResult.rejected(error);
-        }
-        case ServiceResult.Ok<Long>(Long next) when next != QueueState.NEVER -> {
-          return lister.jobs.isEmpty() && !lister.isLimitReached
-              ? ServiceResult.rejected(RecordCollector.memoryExhaustedError())
-              : ServiceResult.ok(lister.toListing(Optional.of(QueuePosition.of(partition, next))));
-        }
-        case ServiceResult.Ok<Long> _ -> {}
-      }
-    }
-    return ServiceResult.ok(lister.toListing(Optional.empty()));
+  /** Returns the operations on the jobs that match some conditions. */
+  public MatchingJobs matching() {
+    return new MatchingJobs(this);
   }
 
   /**
@@ -179,7 +110,7 @@ public final class Jobs {
    * TRANSACTION_OPEN}. A search for an id skips the jobs that it cannot read. If it finds no other
    * while the bucket is unavailable, it fails with {@code BUCKET_UNAVAILABLE}.
    */
-  public ServiceResult<Selection> find(ServedQueue queue, Selector selector, ReadLimits limits) {
+  public ServiceResult<Selection> find(ServedQueue queue, Named selector, ReadLimits limits) {
     return selectAll(queue, selector, limits)
         .then(
             found -> {
@@ -188,8 +119,7 @@ public final class Jobs {
               boolean isFound =
                   found.jobs().stream()
                       .anyMatch(
-                          job ->
-                              job.state().isUnfinished() || selector instanceof Selector.ByOffset);
+                          job -> job.state().isUnfinished() || selector instanceof ByPosition);
               return isFound
                   ? ServiceResult.ok(found)
                   : awaitAllStable(queue).then(_ -> selectAll(queue, selector, limits));
@@ -201,8 +131,7 @@ public final class Jobs {
                     : ServiceResult.ok(found));
   }
 
-  private ServiceResult<Selection> selectAll(
-      ServedQueue queue, Selector selector, ReadLimits limits) {
+  private ServiceResult<Selection> selectAll(ServedQueue queue, Named selector, ReadLimits limits) {
     List<Job> jobs = new ArrayList<>();
     var matcher = new JobMatcher(queue.cluster());
     var collector =
@@ -229,16 +158,17 @@ public final class Jobs {
 
   /** Adds the selected jobs of one partition to a list. The reader then knows what it skipped. */
   private JobReader select(
-      JobReader reader, Selector selector, RecordCollector collector, List<Job> jobs)
+      JobReader reader, Named selector, RecordCollector collector, List<Job> jobs)
       throws IOException {
     Collection<Long> offsets =
         switch (selector) {
-          case Selector.ById(String id) ->
-              JobIdSearch.find(reader, id.getBytes(UTF_8), MAX_SELECTED + 1);
-          case Selector.ByOffset(long offset) -> List.of(offset);
+          case ById(String id) -> JobIdSearch.find(reader, id.getBytes(UTF_8), MAX_SELECTED + 1);
+          case ByPosition positions -> positions.offsetsIn(reader.partition);
         };
     ServiceError tooMany =
-        ServiceError.invalid("id", "id selects too many jobs; select them by position");
+        selector instanceof ById
+            ? ServiceError.invalid("id", "id selects too many jobs; select them by position")
+            : ServiceError.invalid("events", "events selects too many jobs for one request");
     if (offsets.size() > MAX_SELECTED) {
       throw new JobLookupException(tooMany);
     }
@@ -247,8 +177,7 @@ public final class Jobs {
         throw new JobLookupException(tooMany);
       }
       Job job = reader.find(offset).orElse(null);
-      if (job != null
-          && (job.state() != JobState.FINISHED || selector instanceof Selector.ByOffset)) {
+      if (job != null && (job.state() != JobState.FINISHED || selector instanceof ByPosition)) {
         if (!collect(job, collector, jobs)) {
           throw new JobLookupException(
               jobs.isEmpty() ? RecordCollector.memoryExhaustedError() : tooMany);
@@ -259,7 +188,7 @@ public final class Jobs {
   }
 
   /** Adds a job with its decoded value to a list, and returns false if it does not fit. */
-  private static boolean collect(Job job, RecordCollector collector, List<Job> jobs)
+  static boolean collect(Job job, RecordCollector collector, List<Job> jobs)
       throws LeaderCallException {
     StoredRecord record = collector.decodeAndAdd(job.event().record());
     if (record == null) {
@@ -315,23 +244,92 @@ public final class Jobs {
   }
 
   /**
-   * Cancels waiting jobs and discards dead ones, durably. Succeeds for a job that is already
-   * cancelled. A job that is selected by its offset need not be readable.
+   * Changes jobs, durably. A job that is selected by its position need not be readable, unless it
+   * is to be rescheduled.
    *
-   * @return the jobs that had not finished, or {@code JOB_NOT_FOUND} if all had. If one is in
-   *     flight, the others are cancelled, and the result is {@code JOB_NOT_WAITING}. See also
-   *     {@link #find}
+   * <ul>
+   *   <li>Cancelling succeeds for a job that is already cancelled.
+   *   <li>Rescheduling fails with {@code DELAY_EXCEEDS_RETENTION} before any change. It skips the
+   *       jobs that will not be delivered again, unless there are no others.
+   *   <li>Both fail with {@code JOB_NOT_FOUND} if all jobs have finished. If one is in flight, the
+   *       others are changed, and the result is {@code JOB_NOT_WAITING}.
+   *   <li>Discarding also removes the job that blocks an ordered queue.
+   * </ul>
+   *
+   * <p>See also the errors of {@link #find}.
    */
-  public ServiceResult<Changes> cancel(ServedQueue queue, Selector selector, ReadLimits limits) {
+  public ServiceResult<JobChanges> change(
+      ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
+    return switch (action) {
+      case JobAction.SetDueTime _ when action.equals(JobAction.CANCEL) ->
+          cancel(queue, selector, limits);
+      case JobAction.SetDueTime(long dueMs) ->
+          find(queue, selector, limits)
+              .then(
+                  found ->
+                      action
+                          .describe(beginAudit(action.operation(), positionsOf(found)))
+                          .end(found.toChanges(checkAndReschedule(found.jobs(), dueMs))));
+      case JobAction.Settle settle when selector instanceof ByPosition positions ->
+          settle(queue, settle, positions, List.of());
+      case JobAction.Settle settle ->
+          find(queue, selector, limits)
+              .then(
+                  found ->
+                      settle(queue, settle, ByPosition.of(positionsOf(found)), found.unreadable()));
+    };
+  }
+
+  /**
+   * Counts the jobs whose state allows an action, and changes nothing. Fails like {@link #find}.
+   */
+  public ServiceResult<JobChanges> dryRun(
+      ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
+    return find(queue, selector, limits)
+        .map(
+            found -> {
+              long count = found.jobs().stream().filter(job -> wouldChange(action, job)).count();
+              long skipped = found.jobs().size() - count;
+              return new JobChanges(
+                  count, List.of(), skipped, List.of(), found.unreadable(), Optional.empty());
+            });
+  }
+
+  /** Unlike a matching job, a named one is rescheduled if it is due, and discarded if it blocks. */
+  private static boolean wouldChange(JobAction action, Job job) {
+    if (action.operation() == OperationType.JOB_RESCHEDULE) {
+      return job.state().isWaiting() && !job.isExhausted();
+    }
+    return action.appliesTo(job.state()) || (action.equals(JobAction.DISCARD) && isBlocking(job));
+  }
+
+  private static boolean isBlocking(Job job) {
+    return job.event()
+        .partition()
+        .query(new QueueQuery.DescribeFailures())
+        .flatMap(QueueQuery.Failures::blocking)
+        .filter(blocking -> blocking.first() == job.event().offset())
+        .isPresent();
+  }
+
+  private static JobChanges changesOf(
+      List<Position> jobs, long skipped, List<UnreadableJobs> unreadable) {
+    return new JobChanges(jobs.size(), jobs, skipped, List.of(), unreadable, Optional.empty());
+  }
+
+  private ServiceResult<JobChanges> cancel(ServedQueue queue, Named selector, ReadLimits limits) {
     ServiceResult<Selection> selected = find(queue, selector, limits);
-    if (selector instanceof Selector.ByOffset(long offset)
+    if (selector instanceof ByPosition positions
+        && positions.size() == 1
         && selected instanceof ServiceResult.Rejected<Selection>(ServiceError error)
         && (error.code() == ErrorCode.BUCKET_UNAVAILABLE
             || error.code() == ErrorCode.DAMAGED_RECORD)) {
-      var position = new Position(queue.partitions().getFirst(), offset);
+      QueuePartition partition =
+          queue.filtered(each -> !positions.offsetsIn(each).isEmpty()).partitions().getFirst();
+      var position = new Position(partition, positions.offsetsIn(partition).first());
       return beginAudit(OperationType.JOB_CANCEL, List.of(position))
-          .end(change(position, new ChangeJob(offset, QueueState.NEVER, -1)))
-          .map(job -> new Changes(List.of(job), List.of()));
+          .end(changeOne(position, new ChangeJob(position.offset(), QueueState.NEVER, -1)))
+          .map(job -> changesOf(List.of(job), 0, List.of()));
     }
     return selected.then(
         found ->
@@ -354,58 +352,51 @@ public final class Jobs {
     return partition.topic().name() + "-" + partition.key().partition() + "@" + offset;
   }
 
-  /**
-   * Redrives or discards dead letters, one partition after another.
-   *
-   * @param type {@code REDRIVE} or {@code DISCARD}
-   */
-  public ServiceResult<Settled> settleDeadLetters(
-      ServedQueue queue, AckType type, DeadLetters selected) {
-    var audit =
-        queue.beginAudit(
-            type == AckType.REDRIVE
-                ? OperationType.DEAD_LETTER_REDRIVE
-                : OperationType.DEAD_LETTER_DISCARD);
-    boolean isAll = selected instanceof DeadLetters.All;
-    Map<QueueKey, List<Long>> listed =
-        selected instanceof DeadLetters.Listed(var offsets) ? offsets : Map.of();
+  /** Redrives or discards dead letters, one partition after another. */
+  private ServiceResult<JobChanges> settle(
+      ServedQueue queue,
+      JobAction.Settle action,
+      ByPosition selected,
+      List<UnreadableJobs> unreadable) {
+    var audit = queue.beginAudit(action.operation());
     List<String> positions = new ArrayList<>();
     ServiceResult<Long> count = ServiceResult.ok(0L);
     for (QueuePartition partition : queue.partitions()) {
       List<Ack> acks = new ArrayList<>();
-      if (isAll) {
-        acks.add(new Ack(type, 0, 0, Long.MAX_VALUE));
-      }
-      for (long offset : listed.getOrDefault(partition.key(), List.of())) {
-        acks.add(new Ack(type, 0, offset, offset + 1));
+      for (long offset : selected.offsetsIn(partition)) {
+        acks.add(new Ack(action.type(), 0, offset, offset + 1));
         positions.add(positionOf(partition, offset));
       }
       if (!acks.isEmpty()) {
         count = count.then(sum -> partition.ack(acks).map(result -> sum + result.settledEvents()));
       }
     }
-    if (type == AckType.DISCARD) {
-      long discarded = count.toOptional().orElse(0L);
-      QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", discarded);
+    long settled = count.toOptional().orElse(0L);
+    long skipped = positions.size() - settled;
+    boolean isDiscard = action.equals(JobAction.DISCARD);
+    if (isDiscard) {
+      QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", settled);
     }
     return audit
-        .with("jobs", isAll ? "all" : positions)
+        .with("jobs", positions)
         .with("count", count.toOptional())
         .end(count)
         .then(
-            settled ->
-                type == AckType.DISCARD && settled < positions.size()
-                    ? findUnfinished(queue, listed)
-                        .map(unfinished -> new Settled(settled, unfinished))
-                    : ServiceResult.ok(new Settled(settled, List.of())));
+            _ ->
+                isDiscard && skipped > 0
+                    ? findUnfinished(queue, selected)
+                    : ServiceResult.ok(List.<Position>of()))
+        .map(
+            unfinished ->
+                new JobChanges(
+                    settled, List.of(), skipped, unfinished, unreadable, Optional.empty()));
   }
 
-  private ServiceResult<List<Position>> findUnfinished(
-      ServedQueue queue, Map<QueueKey, List<Long>> selected) {
+  private ServiceResult<List<Position>> findUnfinished(ServedQueue queue, ByPosition selected) {
     List<Position> jobs = new ArrayList<>();
     var matcher = new JobMatcher(queue.cluster());
     for (QueuePartition partition : queue.partitions()) {
-      var offsets = new TreeSet<>(selected.getOrDefault(partition.key(), List.of()));
+      var offsets = selected.offsetsIn(partition);
       if (offsets.isEmpty()) {
         continue;
       }
@@ -420,47 +411,25 @@ public final class Jobs {
     return ServiceResult.ok(jobs);
   }
 
-  /**
-   * Sets the due time of waiting jobs, durably. Fails like {@link #cancel}, or with {@code
-   * DELAY_EXCEEDS_RETENTION} before any change. Jobs that will not be delivered again are passed
-   * over, unless there are no others.
-   *
-   * @param dueMs in epoch milliseconds; a time in the past means now
-   * @return the jobs that were rescheduled
-   */
-  public ServiceResult<Changes> reschedule(Selection selected, long dueMs) {
-    var audit =
-        beginAudit(OperationType.JOB_RESCHEDULE, positionsOf(selected))
-            .with("due_at", dueMs == 0 ? "now" : Instant.ofEpochMilli(dueMs).toString());
-    return audit.end(selected.toChanges(checkAndReschedule(selected.jobs(), dueMs)));
-  }
-
   private ServiceResult<List<Position>> checkAndReschedule(List<Job> selected, long dueMs) {
     List<Job> tracked = selected.stream().filter(job -> job.state().isTracked()).toList();
-    List<Job> jobs = tracked.stream().filter(job -> !isExhausted(job)).toList();
+    List<Job> jobs = tracked.stream().filter(job -> !job.isExhausted()).toList();
     if (jobs.isEmpty()) {
       return tracked.isEmpty() ? notFound() : exhausted();
     }
     ServiceResult<?> checked = ServiceResult.ok(jobs);
     for (Job job : jobs) {
-      checked = checked.then(_ -> checkRetention(job, dueMs));
+      QueuePartition partition = job.event().partition();
+      Ack delay = delayOf(partition, job.event().offset(), dueMs);
+      checked = checked.then(_ -> partition.validate(List.of(delay)));
     }
     return checked.then(_ -> changeAll(jobs, dueMs));
   }
 
-  /** Returns whether a job is a dead letter, or becomes one instead of its next delivery. */
-  private static boolean isExhausted(Job job) {
-    int maxDeliveries = job.event().partition().rules().retry().maxDeliveries();
-    return job.state() == JobState.DEAD
-        || (job.state().isWaiting() && job.event().range().deliveries() >= maxDeliveries);
-  }
-
-  private static ServiceResult<List<Ack>> checkRetention(Job job, long dueMs) {
-    QueuePartition partition = job.event().partition();
-    long offset = job.event().offset();
+  /** Expresses a new due time in the form that {@link QueuePartition#validate} checks. */
+  static Ack delayOf(QueuePartition partition, long offset, long dueMs) {
     long delayMs = dueMs - partition.cluster().clock().wallMs();
-    return partition.validate(
-        List.of(new Ack(AckType.POSTPONE, 0, offset, offset + 1, delayMs, "")));
+    return new Ack(AckType.POSTPONE, 0, offset, offset + 1, delayMs, "");
   }
 
   /** The state of one job does not keep the others from being changed. */
@@ -471,7 +440,7 @@ public final class Jobs {
       var position = Position.of(job);
       var command =
           new ChangeJob(position.offset(), dueMs, DueTime.of(job.event().record().headers()));
-      if (!(change(position, command)
+      if (!(changeOne(position, command)
           instanceof ServiceResult.Rejected<Position>(ServiceError error))) {
         changed.add(position);
       } else if (error.code() == ErrorCode.JOB_NOT_WAITING) {
@@ -485,20 +454,15 @@ public final class Jobs {
       return ServiceResult.rejected(
           changed.isEmpty()
               ? failure
-              : failure.withContext("only some of the jobs with this id were changed"));
+              : failure.withContext("only some of the selected jobs were changed"));
     }
     return changed.isEmpty() ? notFound() : ServiceResult.ok(changed);
   }
 
-  private ServiceResult<Position> change(Position job, ChangeJob command) {
+  private ServiceResult<Position> changeOne(Position job, ChangeJob command) {
     QueuePartition partition = job.partition();
     return partition
         .changeJob(command)
-        .mapError(
-            error ->
-                error.code() == ErrorCode.TOO_MANY_QUEUES
-                    ? error.withContext("too many changed jobs are waiting for their original turn")
-                    : error)
         .then(
             result ->
                 result.isChanged()
@@ -537,7 +501,7 @@ public final class Jobs {
   }
 
   /** Runs a read that collects jobs, and repeats it if the first job had to wait for memory. */
-  private <T> ServiceResult<T> readAndCollect(
+  <T> ServiceResult<T> readAndCollect(
       QueuePartition partition, JobMatcher matcher, RecordCollector collector, Read<T> read) {
     ServiceResult<T> result;
     do {
@@ -547,7 +511,7 @@ public final class Jobs {
     return result;
   }
 
-  private <T> ServiceResult<T> read(QueuePartition partition, JobMatcher matcher, Read<T> read) {
+  <T> ServiceResult<T> read(QueuePartition partition, JobMatcher matcher, Read<T> read) {
     return HeldParts.call(() -> readWithPermit(partition, matcher, read));
   }
 
@@ -568,60 +532,6 @@ public final class Jobs {
     } catch (IOException e) {
       return ServiceResult.rejected(
           partition.group().readBarrierError().orElseGet(partition::unavailable));
-    }
-  }
-
-  /** Collects one page of a listing. Not thread-safe. */
-  private static final class Lister {
-    final List<Job> jobs = new ArrayList<>();
-
-    /** Whether the page has ended because of the work done, and so may be empty. */
-    boolean isLimitReached;
-
-    private final Map<QueueKey, UnreadableJobs> unreadable = new LinkedHashMap<>();
-    private int examined;
-    private final JobState state;
-    private final RecordCollector collector;
-
-    Lister(JobState state, RecordCollector collector) {
-      this.state = state;
-      this.collector = collector;
-    }
-
-    Listing toListing(Optional<QueuePosition> next) {
-      return new Listing(
-          new Page<>(jobs, next.map(QueuePosition::key)), List.copyOf(unreadable.values()));
-    }
-
-    /** Returns the offset at which the page became full, or {@link QueueState#NEVER}. */
-    long addFrom(JobReader reader, long first) throws IOException {
-      JobPage page = null;
-      while (page == null || page.hasMore()) {
-        page =
-            reader.page(
-                Optional.of(state), page == null ? first : page.nextOffset(), QueueState.NEVER);
-        for (JobRange range : page.jobs()) {
-          for (long offset = range.range().first(); offset < range.range().end(); offset++) {
-            isLimitReached = ++examined > MAX_EXAMINED_OFFSETS || reader.matcher.isLimitReached();
-            if (isLimitReached || !tryAdd(reader, page, range, offset)) {
-              return offset;
-            }
-          }
-        }
-      }
-      return QueueState.NEVER;
-    }
-
-    private boolean tryAdd(JobReader reader, JobPage page, JobRange range, long offset)
-        throws IOException {
-      try {
-        Optional<Job> job = reader.read(page, range, offset);
-        return job.isEmpty() || collect(job.get(), collector, jobs);
-      } catch (CorruptBatchException e) {
-        reader.noteUnreadable(offset);
-        unreadable.put(reader.partition.key(), reader.unreadable().orElseThrow());
-        return true;
-      }
     }
   }
 }

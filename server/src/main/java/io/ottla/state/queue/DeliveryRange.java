@@ -45,7 +45,7 @@ public record DeliveryRange(
   }
 
   /** Returns the intersection with {@code [from, to)}, whose count is positive if there is one. */
-  DeliveryRange slice(long from, long to) {
+  public DeliveryRange slice(long from, long to) {
     return new DeliveryRange(
         Math.max(first, from), Math.min(end, to), deliveries, dueMs, lease, reason, expiredLease);
   }

@@ -23,6 +23,13 @@ public record JobPage(List<JobRange> jobs, List<Entry> history, long nextOffset,
     return history.stream().filter(entry -> entry.covers(offset)).toList();
   }
 
+  /** Returns the entries of any job in a range, oldest first. */
+  public List<Entry> historyOf(DeliveryRange range) {
+    return history.stream()
+        .filter(entry -> entry.first() < range.end() && range.first() < entry.end())
+        .toList();
+  }
+
   /** Describes a job that the queue no longer tracks, as far as its history allows. */
   public JobRange finishedAt(long offset) {
     List<Entry> entries = historyOf(offset);

@@ -315,7 +315,7 @@ class JobsTest {
     get("/jobs?state=ready&id=a").invalid("state");
     post("cancel", "'id':'a','topic':null").invalid("topic");
     get("/jobs?state=ready&cursor=x").invalid("cursor");
-    post("cancel", "").invalid("id");
+    post("cancel", "").invalid("state");
     post("cancel", "'id':'a','offset':0").invalid("id");
     post("cancel", "'offset':0,'topic':'$'").invalid("partition");
     post("cancel", "'id':'a','topic':'other'").invalid("topic");

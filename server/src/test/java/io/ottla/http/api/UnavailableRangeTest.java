@@ -186,11 +186,12 @@ class UnavailableRangeTest {
     String request = "{\"events\":[" + position + "]}";
 
     assertThat(api.send("POST", "/queue/q/discard", request).ok(200).toString())
-        .isEqualTo("{\"count\":0,\"unfinished\":[%s]}", position);
+        .isEqualTo(
+            "{\"count\":0,\"skipped\":1,\"unfinished\":[%s],\"next_cursor\":null}", position);
 
     api.post("/queue/q/cancel", position).ok(200);
     assertThat(api.send("POST", "/queue/q/discard", request).ok(200).toString())
-        .isEqualTo("{\"count\":0}");
+        .isEqualTo("{\"count\":0,\"skipped\":1,\"next_cursor\":null}");
   }
 
   private void makeUnavailable(int baseOffset) throws IOException {

@@ -168,9 +168,10 @@ class ApiConventionsTest {
     if (!isList && !inputs.containsKey("limit") && !outputs.has("next_cursor")) {
       return true;
     }
-    // The pages of a replica check are bounded by time.
+    // The pages of a replica check, and of a change of jobs, are bounded by the work that they
+    // take.
     boolean hasLimit =
-        operation.id().equals("checkCluster")
+        operation.id().matches("checkCluster|(cancel|reschedule)Job|(redrive|discard)DeadLetters")
             || (inputs.containsKey("limit")
                 && inputs.get("limit").path("maximum").asInt(0) == 1000);
     return hasLimit

@@ -10,7 +10,6 @@ import io.ottla.service.TestServices;
 import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.webhook.ResendEvents;
-import io.ottla.state.queue.JobState;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -35,7 +34,8 @@ class HeldPartsTest {
       var limits = new ReadLimits(10, 1 << 20, Duration.ZERO);
       var start = QueuePosition.START;
 
-      assertWaitsForPermit(() -> services.jobs().list(queue, JobState.READY, start, limits));
+      assertWaitsForPermit(
+          () -> services.jobs().matching().list(queue, JobSelector.Matching.ALL, start, limits));
       assertWaitsForPermit(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, start, 1000));
     }
   }

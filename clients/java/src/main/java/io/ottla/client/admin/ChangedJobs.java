@@ -9,14 +9,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * The jobs that were cancelled or rescheduled. Immutable.
  *
- * @param jobs their positions
+ * @param count their number, or the number that a dry run would change
+ * @param skipped the number of selected jobs whose state did not allow the change
+ * @param jobs their positions; empty after a dry run
  * @param dueAt their new due time; null if they were cancelled
- * @param unreadable the jobs that a search for an id has skipped. Some of them may have the id too
- * @param json the JSON document that the server returned
+ * @param unreadable the jobs whose events could not be read. Some of them may match too
+ * @param json the JSON document that the server returned, or only the totals if there were several
  */
 @Experimental
 public record ChangedJobs(
-    List<Position> jobs, @Nullable Instant dueAt, List<UnreadableJobs> unreadable, String json) {
+    long count,
+    long skipped,
+    List<Position> jobs,
+    @Nullable Instant dueAt,
+    List<UnreadableJobs> unreadable,
+    String json) {
 
   /**
    * The position of a job. Immutable.
@@ -53,11 +60,13 @@ public record ChangedJobs(
     }
   }
 
-  static ChangedJobs of(Fields fields) {
+  static ChangedJobs of(JobPages pages) {
     return new ChangedJobs(
-        fields.require("jobs").objects("jobs", Position::of),
-        fields.optionalInstant("due_at"),
-        fields.objects("unreadable", UnreadableJobs::of),
-        fields.json());
+        pages.sum("count"),
+        pages.sum("skipped"),
+        pages.objects("jobs", Position::of),
+        pages.pages().get(0).optionalInstant("due_at"),
+        pages.objects("unreadable", UnreadableJobs::of),
+        pages.json());
   }
 }

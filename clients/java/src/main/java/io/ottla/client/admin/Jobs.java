@@ -9,44 +9,86 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects and changes the jobs of queues and webhooks, as described in {@code docs/queues.md}. A
- * selector that matches nothing fails with {@code job_not_found}. Obtained from {@link
+ * Inspects and changes the jobs of queues and webhooks, as described in {@code docs/queues.md}. An
+ * id or position that matches nothing fails with {@code job_not_found}. A change by conditions may
+ * take several requests, so it can fail after it has changed some jobs. Obtained from {@link
  * OttlaAdmin#jobs}, whose rules for timeouts and errors apply. Thread-safe.
  */
 @Experimental
 public final class Jobs {
   private final ClusterClient client;
+  private final boolean isDryRun;
 
   Jobs(ClusterClient client) {
+    this(client, false);
+  }
+
+  private Jobs(ClusterClient client, boolean isDryRun) {
     this.client = client;
+    this.isDryRun = isDryRun;
   }
 
   /**
-   * {@return a page of the jobs in a state, sorted by topic, partition and offset}
+   * {@return a client that only counts the jobs that it would cancel, reschedule, redrive or
+   * discard} It rejects other changes with an {@link IllegalStateException}.
+   */
+  public Jobs dryRun() {
+    return new Jobs(client, true);
+  }
+
+  /**
+   * {@return a page of the selected jobs, sorted by topic, partition and offset}
    *
    * @param queue the queue name
-   * @param state {@code ready}, {@code scheduled}, {@code in_flight}, {@code retrying}, {@code
-   *     blocked}, {@code unscanned} or {@code dead}
+   * @param selector the jobs
    * @param limit the maximum size of the page, 1 to 1000
    * @param cursor the cursor from the previous page; null for the first page
    */
   public Listing<JobDescription> list(
-      String queue, String state, int limit, @Nullable String cursor) {
-    return readJobs(
-        Request.get("queue", queue, "jobs")
-            .query("state", state)
-            .query("limit", limit)
-            .query("cursor", cursor));
+      String queue, JobSelector selector, int limit, @Nullable String cursor) {
+    Request request = Request.get("queue", queue, "jobs").query("limit", limit);
+    return readJobs(selector.fields().addToQuery(request.query("cursor", cursor)));
   }
 
   /**
-   * {@return the selected jobs, with their histories}
+   * {@return the number of selected jobs for each last error, the most frequent first} Jobs without
+   * an error are counted under the empty string.
+   *
+   * @param queue the queue name
+   * @param selector conditions, such as the state {@code dead}
+   */
+  public Map<String, Long> countByError(String queue, JobSelector selector) {
+    Map<String, Long> counts = new TreeMap<>();
+    String cursor = null;
+    do {
+      Request request = Request.get("queue", queue, "jobs").query("view", "summary");
+      Fields page = client.send(selector.fields().addToQuery(request.query("cursor", cursor)));
+      for (Fields group : page.require("errors").objects("errors")) {
+        String error = Objects.requireNonNullElse(group.optionalText("error"), "");
+        counts.merge(error, group.number("count"), Long::sum);
+      }
+      cursor = page.optionalText("next_cursor");
+    } while (cursor != null);
+    Map<String, Long> sorted = new LinkedHashMap<>();
+    counts.entrySet().stream()
+        .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+        .forEachOrdered(group -> sorted.put(group.getKey(), group.getValue()));
+    return Collections.unmodifiableMap(sorted);
+  }
+
+  /**
+   * {@return the selected jobs, with their histories if they are selected by id or position}
    *
    * @param queue the queue name
    * @param selector the jobs
@@ -64,15 +106,15 @@ public final class Jobs {
   }
 
   /**
-   * Cancels waiting jobs, or discards dead letters. Safe to repeat. A job in flight fails with
-   * {@code job_not_waiting}.
+   * Cancels waiting jobs, or discards dead letters. Safe to repeat. A job in flight is skipped, or
+   * fails with {@code job_not_waiting} if it is selected by id or position.
    *
    * @param queue the queue name
    * @param selector the jobs
    * @return the cancelled jobs
    */
   public ChangedJobs cancel(String queue, JobSelector selector) {
-    return change(Request.post("queue", queue, "cancel"), selector);
+    return change(queue, "cancel", selector.fields());
   }
 
   /**
@@ -84,8 +126,7 @@ public final class Jobs {
    * @return the rescheduled jobs
    */
   public ChangedJobs reschedule(String queue, JobSelector selector, Duration delay) {
-    return change(
-        Request.post("queue", queue, "reschedule").field("delay_ms", delay.toMillis()), selector);
+    return change(queue, "reschedule", selector.fields().with("delay_ms", delay.toMillis()));
   }
 
   /**
@@ -97,8 +138,7 @@ public final class Jobs {
    * @return the rescheduled jobs
    */
   public ChangedJobs reschedule(String queue, JobSelector selector, Instant dueAt) {
-    return change(
-        Request.post("queue", queue, "reschedule").field("due_at", dueAt.toString()), selector);
+    return change(queue, "reschedule", selector.fields().with("due_at", dueAt.toString()));
   }
 
   /**
@@ -111,6 +151,7 @@ public final class Jobs {
    * @return the result
    */
   public ClearedKey clearKey(String queue, @Nullable String topic, byte[] key) {
+    rejectDryRun("clearKey");
     return ClearedKey.of(
         client.send(
             Request.post("queue", queue, "clear-key")
@@ -127,6 +168,7 @@ public final class Jobs {
    * @return the number of events added
    */
   public long backfill(String queue) {
+    rejectDryRun("backfill");
     long count = 0;
     Fields result;
     do {
@@ -148,16 +190,6 @@ public final class Jobs {
   }
 
   /**
-   * Requeues all dead letters for delivery.
-   *
-   * @param queue the queue name
-   * @return the number of requeued jobs
-   */
-  public SettledJobs redriveAll(String queue) {
-    return settle(queue, "redrive", Settings.NONE.with("all", true));
-  }
-
-  /**
    * Discards dead letters, or an event that blocks an ordered queue. They remain in their topics.
    *
    * @param queue the queue name
@@ -168,22 +200,30 @@ public final class Jobs {
     return settle(queue, "discard", selector.fields());
   }
 
-  /**
-   * Discards all dead letters. They remain in their topics.
-   *
-   * @param queue the queue name
-   * @return the number of discarded jobs
-   */
-  public SettledJobs discardAll(String queue) {
-    return settle(queue, "discard", Settings.NONE.with("all", true));
+  private SettledJobs settle(String queue, String action, Settings fields) {
+    return SettledJobs.of(sendPages(queue, action, fields, "count"));
   }
 
-  private SettledJobs settle(String queue, String action, Settings selection) {
-    return SettledJobs.of(client.send(selection.addTo(Request.post("queue", queue, action))));
+  private ChangedJobs change(String queue, String action, Settings fields) {
+    return ChangedJobs.of(sendPages(queue, action, fields, "jobs"));
   }
 
-  private ChangedJobs change(Request request, JobSelector selector) {
-    return ChangedJobs.of(client.send(selector.fields().addTo(request)));
+  private JobPages sendPages(String queue, String action, Settings fields, String requiredField) {
+    List<Fields> pages = new ArrayList<>();
+    String cursor = null;
+    do {
+      Settings body = fields.with("dry_run", isDryRun ? true : null).with("cursor", cursor);
+      Fields page = client.send(body.addTo(Request.post("queue", queue, action)));
+      pages.add(page.require(requiredField));
+      cursor = page.optionalText("next_cursor");
+    } while (cursor != null);
+    return new JobPages(pages);
+  }
+
+  private void rejectDryRun(String operation) {
+    if (isDryRun) {
+      throw new IllegalStateException(operation + " has no dry run");
+    }
   }
 
   private Listing<JobDescription> readJobs(Request request) {

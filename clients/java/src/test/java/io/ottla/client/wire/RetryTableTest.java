@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.TopicPartition;
+import io.ottla.client.admin.JobSelector;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.consumer.ConsumerConfig;
 import io.ottla.client.consumer.OttlaConsumer;
@@ -123,7 +124,7 @@ class RetryTableTest {
               "GET /topic/t", () -> admin.describeTopic(null, "t"),
               "DELETE /topic/t", () -> admin.deleteTopic(null, "t", false),
               "POST /offset", () -> admin.commitOffsets(1),
-              "POST /queue/q/redrive", () -> admin.jobs(null).redriveAll("q"),
+              "POST /queue/q/redrive", () -> admin.jobs(null).redrive("q", JobSelector.all()),
               "POST /manifest", () -> admin.manifests().apply(null, "topics: []", false),
               "DELETE /registry/c/subjects/s", () -> admin.schemas("c").delete("s", null, false),
               "GET /health/live", admin::checkLive);

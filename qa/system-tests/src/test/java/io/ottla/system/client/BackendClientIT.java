@@ -78,8 +78,8 @@ class BackendClientIT {
     publish("0", "1.10", "2");
     await().until(() -> admin.describeQueue(null, name).blocked() == 2);
 
-    var first = jobs.list(name, "blocked", 1, null);
-    var rest = jobs.list(name, "blocked", 10, first.nextCursor());
+    var first = jobs.list(name, JobSelector.all().withState("blocked"), 1, null);
+    var rest = jobs.list(name, JobSelector.all().withState("blocked"), 10, first.nextCursor());
     var selector = JobSelector.at(name, 0, 0);
     Instant dueAt = jobs.reschedule(name, selector, Duration.ofHours(1)).dueAt();
 
@@ -88,7 +88,7 @@ class BackendClientIT {
         .containsExactly("1.10", "2");
     assertThat(jobs.describe(name, selector).getFirst().dueAt()).isNotNull().isEqualTo(dueAt);
     assertThat(jobs.clearKey(name, null, "k".getBytes(UTF_8)).dead()).isEqualTo(3);
-    assertThat(jobs.redriveAll(name).count()).isEqualTo(3);
+    assertThat(jobs.redrive(name, JobSelector.all()).count()).isEqualTo(3);
     admin.deleteQueue(null, name, true);
   }
 

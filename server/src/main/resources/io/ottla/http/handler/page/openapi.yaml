@@ -2949,9 +2949,9 @@ paths:
       operationId: rescheduleJob
       tags: [Queues]
       x-stability: stable
-      x-selectors: [id, offset]
-      summary: Change the due time of a waiting job, or run it now
-      description: The job keeps its delivery count and its order. The request is safe to repeat.
+      x-selectors: [id, offset, events, state, key, key_base64, filter, error, all]
+      summary: Change the due time of waiting jobs, or run them now
+      description: Each job keeps its delivery count and its order. Repeat the request with `cursor` until `next_cursor` is null. The request is safe to repeat.
       requestBody:
         required: true
         content:
@@ -2983,9 +2983,11 @@ paths:
       operationId: listJobs
       tags: [Queues]
       x-stability: stable
-      summary: List the jobs in a state, or read jobs with their history
+      summary: List jobs, count them by error, or read them with their history
       description: |
-        Requires one of `state`, `id` and `offset`. An id selects all unfinished, dead and recently cancelled jobs that have it. A position
+        Requires `id`, `offset`, `all`, or any of the conditions `state`, `key`, `filter` and `error`.
+
+        An id selects all unfinished, dead and recently cancelled jobs that have it. A position
         also selects a finished job. Both add each job's `history`, and fail with `job_not_found` if they select nothing.
 
         Jobs are sorted by topic, partition and offset. Those in the state `dead` are the dead letters.
@@ -2995,6 +2997,30 @@ paths:
           description: The state of the jobs
           schema: {type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead]}
           example: scheduled
+        - name: key
+          in: query
+          description: The key of their events
+          schema: {type: string}
+        - name: key_base64
+          in: query
+          description: The stored bytes of that key, instead of `key`
+          schema: {type: string}
+        - name: filter
+          in: query
+          description: A filter that their events match
+          schema: {type: string}
+        - name: error
+          in: query
+          description: Text that their last error contains, case-sensitive
+          schema: {type: string}
+        - name: all
+          in: query
+          description: '`true` selects all unfinished jobs and dead letters'
+          schema: {type: boolean}
+        - name: view
+          in: query
+          description: '`summary` returns `errors` instead of the jobs. Add up the counts of all pages.'
+          schema: {type: string, enum: [summary]}
         - name: id
           in: query
           description: The id with which the job was published
@@ -3037,9 +3063,9 @@ paths:
       operationId: cancelJob
       tags: [Queues]
       x-stability: stable
-      x-selectors: [id, offset]
-      summary: Cancel a waiting job, or discard a dead letter
-      description: The event stays in its topic, and other queues still deliver it. The request is safe to repeat.
+      x-selectors: [id, offset, events, state, key, key_base64, filter, error, all]
+      summary: Cancel waiting jobs, or discard dead letters
+      description: The events stay in their topics, and other queues still deliver them. Repeat the request with `cursor` until `next_cursor` is null. The request is safe to repeat.
       requestBody:
         required: true
         content:
@@ -3163,14 +3189,14 @@ paths:
       operationId: discardDeadLetters
       tags: [Queues]
       x-stability: stable
-      x-selectors: [id, offset, events, all]
+      x-selectors: [id, offset, events, state, key, key_base64, filter, error, all]
       summary: Discard dead letters without deleting them from their topic
-      description: Also discards an event from the queue's `blocked_by`, unless the selector is `all`.
+      description: Also discards an event from the queue's `blocked_by`, if it is selected by id or position. Repeat the request with `cursor` until `next_cursor` is null.
       requestBody:
         required: true
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/DeadLetterSelection'}
+            schema: {$ref: '#/components/schemas/JobSelection'}
             example: {events: [{topic: liked, partition: 0, offset: 0}]}
       responses:
         '200':
@@ -3260,13 +3286,14 @@ paths:
       operationId: redriveDeadLetters
       tags: [Queues]
       x-stability: stable
-      x-selectors: [id, offset, events, all]
+      x-selectors: [id, offset, events, state, key, key_base64, filter, error, all]
       summary: Redeliver dead letters
+      description: Repeat the request with `cursor` until `next_cursor` is null. With `all`, one request suffices.
       requestBody:
         required: true
         content:
           application/json:
-            schema: {$ref: '#/components/schemas/DeadLetterSelection'}
+            schema: {$ref: '#/components/schemas/JobSelection'}
             example: {events: [{topic: liked, partition: 0, offset: 0}]}
       responses:
         '200':
@@ -7823,20 +7850,62 @@ components:
     JobSelection:
       type: object
       additionalProperties: false
+      description: Selects jobs in exactly one way, by `id`, by `offset`, by `events`, by any of the conditions, or with `all`. No selector may be null or empty.
       properties:
-        id: {description: 'The id with which the job was published', type: string}
-        topic: {description: 'Required with `offset`', type: string}
-        partition: {description: 'Required with `offset`', type: integer, minimum: 0, maximum: 1000000}
-        offset: {description: 'Alternative to `id`', type: integer, format: int64, minimum: 0}
+        id: {description: The id with which the jobs were published, type: string, minLength: 1}
+        topic: {description: 'Only the jobs of this topic. Required with `offset`.', type: string}
+        partition: {description: 'Only the jobs of this partition. Required with `offset`.', type: integer, minimum: 0, maximum: 1000000}
+        offset: {description: The offset of one job, type: integer, format: int64, minimum: 0}
+        events:
+          description: The positions of several jobs
+          type: [array, 'null']
+          minItems: 1
+          items:
+            type: object
+            additionalProperties: false
+            required: [topic, partition, offset]
+            properties:
+              topic: {type: string}
+              partition: {type: integer, minimum: 0, maximum: 1000000}
+              offset: {type: integer, format: int64, minimum: 0}
+        state: {description: 'Condition: the state of the jobs', type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead]}
+        key: {description: 'Condition: the key of their events', type: string, minLength: 1}
+        key_base64: {description: 'Alternative to `key`: its stored bytes', type: string, minLength: 1}
+        filter: {description: 'Condition: a filter that their events match', type: string, minLength: 1}
+        error: {description: 'Condition: text that their last error contains, case-sensitive', type: string, minLength: 1}
+        all: {description: '`true` selects all jobs to which the operation applies', type: boolean}
+        dry_run: {description: '`true` only counts the jobs that would be changed', type: boolean}
+        cursor: {description: 'The `next_cursor` of the previous response, with the same conditions', type: [string, 'null']}
 
     JobSchedule:
       type: object
       additionalProperties: false
+      description: Selects jobs in exactly one way, by `id`, by `offset`, by `events`, by any of the conditions, or with `all`. No selector may be null or empty.
       properties:
-        id: {description: 'The id with which the job was published', type: string}
-        topic: {description: 'Required with `offset`', type: string}
-        partition: {description: 'Required with `offset`', type: integer, minimum: 0, maximum: 1000000}
-        offset: {description: 'Alternative to `id`', type: integer, format: int64, minimum: 0}
+        id: {description: The id with which the jobs were published, type: string, minLength: 1}
+        topic: {description: 'Only the jobs of this topic. Required with `offset`.', type: string}
+        partition: {description: 'Only the jobs of this partition. Required with `offset`.', type: integer, minimum: 0, maximum: 1000000}
+        offset: {description: The offset of one job, type: integer, format: int64, minimum: 0}
+        events:
+          description: The positions of several jobs
+          type: [array, 'null']
+          minItems: 1
+          items:
+            type: object
+            additionalProperties: false
+            required: [topic, partition, offset]
+            properties:
+              topic: {type: string}
+              partition: {type: integer, minimum: 0, maximum: 1000000}
+              offset: {type: integer, format: int64, minimum: 0}
+        state: {description: 'Condition: the state of the jobs', type: string, enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead]}
+        key: {description: 'Condition: the key of their events', type: string, minLength: 1}
+        key_base64: {description: 'Alternative to `key`: its stored bytes', type: string, minLength: 1}
+        filter: {description: 'Condition: a filter that their events match', type: string, minLength: 1}
+        error: {description: 'Condition: text that their last error contains, case-sensitive', type: string, minLength: 1}
+        all: {description: '`true` selects all jobs to which the operation applies', type: boolean}
+        dry_run: {description: '`true` only counts the jobs that would be changed', type: boolean}
+        cursor: {description: 'The `next_cursor` of the previous response, with the same conditions', type: [string, 'null']}
         delay_ms: {description: 'The new delay in milliseconds, or 0 to run the job now', type: integer, format: int64, minimum: 0, maximum: 2592000000}
         due_at: {description: Alternative to `delay_ms`, type: string, format: date-time, examples: ['2026-01-31T12:00:00Z']}
 
@@ -7853,7 +7922,7 @@ components:
     UnreadableJobs:
       description: |
         The jobs that the request has skipped because it could not read their events, by partition. Absent if there are none.
-        After a search for an id, some of them may have that id.
+        Some of them may match the selector.
       type: array
       items:
         type: object
@@ -7867,17 +7936,22 @@ components:
 
     ChangedJobs:
       type: object
-      required: [jobs]
+      required: [count, skipped, jobs, next_cursor]
       properties:
+        count: {description: 'The number of jobs that this request has changed, or that a dry run would', type: integer, format: int64}
+        skipped: {description: 'The number of selected jobs that were not changed: they are in flight, have no attempt left, or are due already', type: integer, format: int64}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
         jobs: {$ref: '#/components/schemas/JobPositions'}
         due_at: {description: The new due time of rescheduled jobs, type: string, format: date-time}
         unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
 
     SettledJobs:
       type: object
-      required: [count]
+      required: [count, skipped, next_cursor]
       properties:
-        count: {description: The number of redriven or discarded events, type: integer, format: int64}
+        count: {description: 'The number of jobs that this request has redriven or discarded, or that a dry run would', type: integer, format: int64}
+        skipped: {description: The number of jobs that were selected by id or position and are not dead letters, type: integer, format: int64}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
         unfinished:
           description: The selected jobs that a discard has left in the queue, because they are not dead letters. Cancel them instead. Absent if there are none.
           $ref: '#/components/schemas/JobPositions'
@@ -7888,6 +7962,16 @@ components:
       required: [events, next_cursor]
       properties:
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
+        errors:
+          description: 'With `view=summary`: the number of jobs in this page for each last error, the most frequent first'
+          type: array
+          maxItems: 1000
+          items:
+            type: object
+            required: [error, count]
+            properties:
+              error: {description: Null for jobs without a known error, type: [string, 'null']}
+              count: {type: integer, format: int64}
         unreadable: {$ref: '#/components/schemas/UnreadableJobs'}
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
@@ -7926,28 +8010,6 @@ components:
     NextCursor:
       description: The opaque `cursor` of the next page; null on the last page. A page may be short or empty although more follow.
       type: [string, 'null']
-    DeadLetterSelection:
-      type: object
-      additionalProperties: false
-      description: Exactly one of `id`, `offset`, `events` and `all` is required. No field may be null or empty.
-      properties:
-        id: {description: The id with which the jobs were published, type: string, minLength: 1}
-        topic: {description: 'Required with `offset`, and optional with `id`', type: string}
-        partition: {description: 'Required with `offset`, and optional with `id`', type: integer, minimum: 0, maximum: 1000000}
-        offset: {description: The offset of one job, type: integer, format: int64, minimum: 0}
-        all: {description: '`true` selects all dead letters', type: boolean}
-        events:
-          description: The positions of several jobs
-          type: [array, 'null']
-          minItems: 1
-          items:
-            type: object
-            additionalProperties: false
-            required: [topic, partition, offset]
-            properties:
-              topic: {type: string}
-              partition: {type: integer, minimum: 0, maximum: 1000000}
-              offset: {type: integer, format: int64, minimum: 0}
 
     NewWebhook:
       type: object

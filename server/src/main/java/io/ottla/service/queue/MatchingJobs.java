@@ -1,0 +1,257 @@
+package io.ottla.service.queue;
+
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.OperationType;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.service.queue.JobSearch.Match;
+import io.ottla.service.queue.JobSelector.Matching;
+import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.ChangeJob;
+import io.ottla.state.queue.QueueResult.ChangeJobResult;
+import io.ottla.state.queue.QueueState;
+import io.ottla.storage.record.DueTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Lists, counts and changes the jobs that match some conditions, in a queue on which the caller has
+ * been authorized. All methods block. Thread-safe.
+ *
+ * <p>Invariant: a request does a bounded amount of work, in the order of {@link QueuePosition}. It
+ * returns a position to continue from unless it has examined every job. If it fails after it has
+ * changed jobs, it returns them and the position of the failure instead of the error.
+ */
+public final class MatchingJobs {
+  /** The number of commands or acknowledgements after which a request returns. */
+  private static final int MAX_CHANGES = 1000;
+
+  /** The number of distinct errors after which a summary returns. */
+  private static final int MAX_ERRORS = 1000;
+
+  private final Jobs jobs;
+
+  /**
+   * The number of matching jobs in one page.
+   *
+   * @param countByError by last error, which is empty for jobs without one
+   */
+  public record Summary(
+      Map<Optional<String>, Long> countByError,
+      List<UnreadableJobs> unreadable,
+      Optional<QueuePosition> next) {}
+
+  MatchingJobs(Jobs jobs) {
+    this.jobs = jobs;
+  }
+
+  /** Lists a page of jobs. Corrupt events are only counted. */
+  public ServiceResult<Jobs.Listing> list(
+      ServedQueue queue, Matching selector, QueuePosition from, ReadLimits limits) {
+    var matcher = new JobMatcher(queue.cluster());
+    var search = new JobSearch(selector, /* needsEvents= */ true);
+    var collector = new RecordCollector(queue.cluster(), limits);
+    List<Job> found = new ArrayList<>();
+    JobSearch.Sink sink = match -> Jobs.collect(match.job().orElseThrow(), collector, found);
+    return forEachPartition(
+            queue,
+            from,
+            (partition, first) ->
+                jobs.readAndCollect(
+                    partition, matcher, collector, reader -> search.search(reader, first, sink)))
+        .then(
+            next ->
+                next.isPresent() && found.isEmpty() && !search.isLimitReached()
+                    ? ServiceResult.rejected(RecordCollector.memoryExhaustedError())
+                    : ServiceResult.ok(
+                        new Jobs.Listing(
+                            new Page<>(found, next.map(QueuePosition::key)), search.unreadable())));
+  }
+
+  /** Counts a page of jobs by their last error. */
+  public ServiceResult<Summary> summarize(
+      ServedQueue queue, Matching selector, QueuePosition from) {
+    var matcher = new JobMatcher(queue.cluster());
+    var search = new JobSearch(selector, /* needsEvents= */ false);
+    Map<Optional<String>, Long> counts = new HashMap<>();
+    JobSearch.Sink sink =
+        match -> {
+          boolean fits = counts.size() < MAX_ERRORS || counts.containsKey(match.lastError());
+          if (fits) {
+            counts.merge(match.lastError(), match.range().count(), Long::sum);
+          }
+          return fits;
+        };
+    return forEachPartition(
+            queue,
+            from,
+            (partition, first) ->
+                jobs.read(partition, matcher, reader -> search.search(reader, first, sink)))
+        .map(next -> new Summary(counts, search.unreadable(), next));
+  }
+
+  /**
+   * Changes a page of jobs, durably. Jobs whose state does not allow the change are skipped. All
+   * dead letters are redriven or discarded in one request if the selector has no other condition,
+   * which therefore returns an error instead of a position.
+   *
+   * @param isDryRun whether to only count the jobs
+   */
+  public ServiceResult<JobChanges> change(
+      ServedQueue queue,
+      Matching selector,
+      JobAction action,
+      QueuePosition from,
+      boolean isDryRun) {
+    var change = new Change(queue, selector, action, isDryRun);
+    if (isDryRun) {
+      return forEachPartition(queue, from, change::applyIn).map(change::toResult);
+    }
+    var audit = action.describe(queue.beginAudit(action.operation()));
+    ServiceResult<JobChanges> result =
+        forEachPartition(queue, from, change::applyIn).map(change::toResult);
+    if (action.operation() == OperationType.DEAD_LETTER_DISCARD) {
+      QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", change.count);
+    }
+    return audit.with("jobs", selector.describe()).with("count", change.count).end(result);
+  }
+
+  private interface PartitionStep {
+    /** Returns the offset at which the request ends, or {@link QueueState#NEVER} to go on. */
+    ServiceResult<Long> run(QueuePartition partition, long firstOffset);
+  }
+
+  private static ServiceResult<Optional<QueuePosition>> forEachPartition(
+      ServedQueue queue, QueuePosition from, PartitionStep step) {
+    for (QueuePartition partition : from.remainingPartitions(queue)) {
+      ServiceResult<Long> next = step.run(partition, from.firstOffsetIn(partition));
+      if (!next.equals(ServiceResult.ok(QueueState.NEVER))) {
+        return next.map(offset -> Optional.of(QueuePosition.of(partition, offset)));
+      }
+    }
+    return ServiceResult.ok(Optional.empty());
+  }
+
+  /** One request to change jobs. Confined to its thread. */
+  private final class Change {
+    private final JobAction action;
+    private final boolean isDryRun;
+    private final boolean takesAllDeadLetters;
+    private final JobMatcher matcher;
+    private final JobSearch search;
+    private final List<Jobs.Position> changed = new ArrayList<>();
+
+    // What was found in the current partition. Neither holds an event.
+    private final List<Ack> acks = new ArrayList<>();
+    private final List<ChangeJob> commands = new ArrayList<>();
+
+    private int remainingChanges = MAX_CHANGES;
+    private long count;
+    private long skipped;
+
+    Change(ServedQueue queue, Matching selector, JobAction action, boolean isDryRun) {
+      boolean settles = action instanceof JobAction.Settle;
+      this.action = action;
+      this.isDryRun = isDryRun;
+      this.takesAllDeadLetters =
+          settles && !isDryRun && !selector.readsEvents() && selector.error().isEmpty();
+      this.matcher = new JobMatcher(queue.cluster());
+      this.search = new JobSearch(settles ? selector.in(JobState.DEAD) : selector, !settles);
+    }
+
+    JobChanges toResult(Optional<QueuePosition> next) {
+      return new JobChanges(count, changed, skipped, List.of(), search.unreadable(), next);
+    }
+
+    ServiceResult<Long> applyIn(QueuePartition partition, long first) {
+      long skippedBefore = skipped;
+      acks.clear();
+      commands.clear();
+      ServiceResult<Long> next =
+          find(partition, first)
+              .then(offset -> settle(partition).map(_ -> offset))
+              .then(offset -> changeEach(partition).map(failed -> Math.min(offset, failed)));
+      if (next instanceof ServiceResult.Rejected<Long>
+          && count > 0
+          && !isDryRun
+          && !takesAllDeadLetters) {
+        // An error would hide the count. If it persists, the next request gets it.
+        skipped = skippedBefore;
+        return ServiceResult.ok(first);
+      }
+      return next;
+    }
+
+    private ServiceResult<Long> find(QueuePartition partition, long first) {
+      if (takesAllDeadLetters && action instanceof JobAction.Settle(AckType type)) {
+        acks.add(new Ack(type, 0, first, QueueState.NEVER));
+        return ServiceResult.ok(QueueState.NEVER);
+      }
+      return jobs.read(partition, matcher, reader -> search.search(reader, first, this::add));
+    }
+
+    private boolean add(Match match) {
+      if (match.job().filter(job -> !action.appliesTo(job)).isPresent()) {
+        skipped++;
+      } else if (isDryRun) {
+        count += match.range().count();
+      } else if (remainingChanges-- <= 0) {
+        return false;
+      } else if (action instanceof JobAction.Settle(AckType type)) {
+        acks.add(new Ack(type, 0, match.range().first(), match.range().end()));
+      } else if (action instanceof JobAction.SetDueTime(long dueMs)) {
+        long publishedDueMs = DueTime.of(match.job().orElseThrow().event().record().headers());
+        commands.add(new ChangeJob(match.range().first(), dueMs, publishedDueMs));
+      }
+      return true;
+    }
+
+    private ServiceResult<Long> settle(QueuePartition partition) {
+      return acks.isEmpty()
+          ? ServiceResult.ok(count)
+          : partition.ack(List.copyOf(acks)).map(result -> count += result.settledEvents());
+    }
+
+    /** Returns the offset of the first job that failed, or {@link QueueState#NEVER}. */
+    private ServiceResult<Long> changeEach(QueuePartition partition) {
+      List<Ack> delays =
+          commands.stream()
+              .filter(command -> !command.isCancellation())
+              .map(command -> Jobs.delayOf(partition, command.offset(), command.dueMs()))
+              .toList();
+      return partition
+          .validate(delays)
+          .then(_ -> record(partition, partition.changeJobs(commands)));
+    }
+
+    private ServiceResult<Long> record(
+        QueuePartition partition, List<ServiceResult<ChangeJobResult>> results) {
+      long failedOffset = QueueState.NEVER;
+      ServiceError failure = null;
+      for (int i = 0; i < results.size(); i++) {
+        long offset = commands.get(i).offset();
+        switch (results.get(i)) {
+          case ServiceResult.Ok<ChangeJobResult>(var result) when result.isChanged() -> {
+            changed.add(new Jobs.Position(partition, offset));
+            count++;
+          }
+          case ServiceResult.Ok<ChangeJobResult> _ -> skipped++;
+          case ServiceResult.Rejected<ChangeJobResult>(var error) -> {
+            failure = error;
+            failedOffset = Math.min(failedOffset, offset);
+          }
+        }
+      }
+      return failure != null && count == 0
+          ? ServiceResult.rejected(failure)
+          : ServiceResult.ok(failedOffset);
+    }
+  }
+}
