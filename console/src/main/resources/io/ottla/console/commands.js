@@ -27,7 +27,8 @@ let Command;
 
 /**
  * Returns `button`, which creates a button for a command, and `output`, the dialog and result that the caller must render. An open dialog
- * does not depend on its button, which may disappear when a list is refreshed.
+ * does not depend on its button, which may disappear when a list is refreshed. Instead of a command, `button` accepts an asynchronous
+ * function that returns one, for a dialog that needs current data.
  *
  * @param {function(): void=} onChange called after each command, even a failed one, which may have had a partial effect
  * @return {{button: function(string, ?, !Object=): !Object, output: !Array<?>}}
@@ -43,8 +44,9 @@ export function useCommands(onChange = () => {}) {
       onChange();
     }
   };
-  const [start, state] = useAction(async (command) => {
+  const [start, state] = useAction(async (source) => {
     setMessage('');
+    const command = typeof source === 'function' ? await source() : source;
     return command.title ? setPending(command) : perform(command, {});
   });
   // A disabled button would lose the focus.

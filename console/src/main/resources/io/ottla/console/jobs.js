@@ -1,24 +1,22 @@
 /** The list of a queue's jobs in one state. */
 
-import { pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
 import { preview } from './event-list.js';
 import { keyText } from './event.js';
-import { pluralize } from './format.js';
+import { Conditions, hasConditions, selectionButtons, selectorOf } from './job-selection.js';
 import { fetchJobs, jobButtons, JobLink, jobRef, UnreadableJobs } from './job.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
-import { canManageQueue } from './permissions.js';
 import { h, useState } from './preact.js';
-import { updateQuery } from './route.js';
+import { updateQuery, useRoute } from './route.js';
 import { RelativeTime } from './ui.js';
 
 /** Fetches a full page, although the server may return short ones. */
-async function fetchPage(queue, state, cursor, signal) {
+async function fetchPage(queue, selector, cursor, signal) {
   const rows = [];
   const unreadable = [];
   let next = cursor;
   do {
-    const page = await fetchJobs(queue, { state, cursor: next, limit: PAGE_SIZE - rows.length }, signal);
+    const page = await fetchJobs(queue, { ...selector, cursor: next, limit: PAGE_SIZE - rows.length }, signal);
     rows.push(...page.events);
     unreadable.push(...(page.unreadable ?? []));
     next = page.next_cursor;
@@ -48,50 +46,30 @@ function columnsOf(queue, state, commands) {
   ].filter(Boolean);
 }
 
-function allDeadLettersButtons(commands, queue) {
-  const settle = async (resource, verb) => {
-    const { count } = await sendJson('POST', pathOf('queue', queue.name, resource), { cluster: queue.cluster, all: true });
-    return `${verb} ${pluralize(count, 'dead letter')}.`;
-  };
-  return [
-    commands.button('Redrive all', {
-      title: 'Redrive all dead letters',
-      text: `${pluralize(queue.dead, 'dead letter')} will be delivered again.`,
-      submitLabel: 'Redrive now',
-      perform: () => settle('redrive', 'Redrove'),
-    }),
-    commands.button('Discard all', {
-      title: 'Discard all dead letters',
-      text: `${pluralize(queue.dead, 'dead letter')} will not be redelivered. The events remain in their topics.`,
-      submitLabel: 'Discard permanently',
-      kind: 'danger',
-      perform: () => settle('discard', 'Discarded'),
-    }),
-  ];
-}
-
-/** Lists the jobs in a state, which is an element of `JOB_STATES`. */
+/** Lists the jobs in a state, which is an element of `JOB_STATES`, that meet the conditions in the URL. */
 export function Jobs({ queue, state, onChange }) {
   const [commandCount, setCommandCount] = useState(0);
   const commands = useCommands(() => {
     setCommandCount((count) => count + 1);
     onChange();
   });
-  const offersAll = state.name === 'dead' && queue.dead > 0 && canManageQueue(queue);
+  const selector = selectorOf(state.name, useRoute().query);
   return [
     h(
       SearchForm,
       { label: queue.webhook ? 'Event id' : 'Job id', onSearch: (id) => updateQuery({ id }) },
-      offersAll && allDeadLettersButtons(commands, queue),
+      selectionButtons(commands, queue, selector),
     ),
     commands.output,
+    h(Conditions, { selector }),
     h(PagedTable, {
+      key: JSON.stringify(selector),
       label: `${state.text} jobs`,
       columns: columnsOf(queue, state.name, commands),
       keyOf: jobRef,
-      empty: state.empty,
+      empty: hasConditions(selector) ? 'No job meets these conditions.' : state.empty,
       revision: `${commandCount} ${queue[state.name]}`,
-      load: (cursor, signal) => fetchPage(queue, state.name, cursor, signal),
+      load: (cursor, signal) => fetchPage(queue, selector, cursor, signal),
     }),
   ];
 }

@@ -4,11 +4,12 @@ import { get, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
 import { keyText } from './event.js';
 import { age, msSince, number, pluralize } from './format.js';
+import { DeadLettersByError } from './job-selection.js';
 import { JobDialog, JobLink, jobRef, JOB_STATES } from './job.js';
 import { Jobs } from './jobs.js';
 import { useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
-import { h, useEffect } from './preact.js';
+import { h, useEffect, useRef } from './preact.js';
 import { backlogOf, conditionOf } from './queue-health.js';
 import { editCommand, pauseButton, QueueSettings, resourceOf, sourceProperties } from './queue-settings.js';
 import { link, useRoute } from './route.js';
@@ -16,11 +17,17 @@ import { Rows } from './table.js';
 import { QueueThroughput } from './traffic.js';
 import { Badge, Loaded, Notice, PropertyCard, RelativeTime, Section, Stats, Tabs, View } from './ui.js';
 
+/** The states whose tab a queue opens on if it has such jobs, in order of preference. */
+const FIRST_TABS = ['dead', 'retrying'];
+
 /** The view of one queue. A link that names a webhook is redirected to its view. */
-export function Queue({ cluster, name, tab = 'ready' }) {
+export function Queue({ cluster, name, tab }) {
   const live = useLive((signal) => get(pathOf('queue', name), { cluster }, signal), [], 2000);
   const commands = useCommands(live.reload);
   const queue = live.value;
+  // It is chosen once, so that the tab does not change while the user works in it.
+  const firstTab = useRef(undefined);
+  firstTab.current ??= queue && (FIRST_TABS.find((state) => queue[state] > 0) ?? 'ready');
   useEffect(() => {
     if (queue?.webhook) {
       location.replace(link(['webhook', cluster, name]));
@@ -37,7 +44,11 @@ export function Queue({ cluster, name, tab = 'ready' }) {
     h(
       Loaded,
       { live },
-      () => !queue.webhook && [h(QueueSummary, { queue, ...summaryOf(queue) }), h(QueueTabs, { queue, tab, onChange: live.reload })],
+      () =>
+        !queue.webhook && [
+          h(QueueSummary, { queue, ...summaryOf(queue) }),
+          h(QueueTabs, { queue, tab: tab ?? firstTab.current, onChange: live.reload }),
+        ],
     ),
   );
 }
@@ -108,7 +119,8 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
       children,
       (tab === 'blocked' || queue.stalled) && h(BlockedKeys, { queue, onChange }),
       state && h(Jobs, { key: tab, queue, state, onChange }),
-      (tab === 'retrying' || tab === 'dead') && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
+      tab === 'dead' && queue.dead > 0 && h(DeadLettersByError, { queue }),
+      tab === 'retrying' && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
       tab === 'settings' && h(QueueSettings, { queue, onChange }),
     ),
     (query.job || query.id) && h(JobDialog, { key: `${query.job} ${query.id}`, queue, reference: query.job, id: query.id, onChange }),

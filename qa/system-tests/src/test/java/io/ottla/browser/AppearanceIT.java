@@ -52,7 +52,7 @@ class AppearanceIT {
               Map.entry("groups", "readers"),
               Map.entry("group/c1/readers", "Members"),
               Map.entry("queues", "mappers"),
-              Map.entry("queue/c1/mappers", "Page 1"),
+              Map.entry("queue/c1/mappers/ready", "Page 1"),
               Map.entry("queue/c1/mappers/dead", "1 of 40"),
               Map.entry("queue/c1/mappers/settings", "Delete this queue"),
               Map.entry("queue/c1/by-network/blocked", "Clear key"),

@@ -7,6 +7,7 @@ import io.ottla.testkit.Api;
 import java.io.IOException;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
@@ -38,7 +39,7 @@ class QueuePageIT {
     assertThat(console.status()).hasText("Paused");
     console.link("Dead 4").click();
     assertThat(console.text("<b>no markup</b>")).hasCount(5);
-    assertThat(console.rows("Recent failures")).hasCount(1);
+    assertThat(console.rows("Errors")).hasCount(1);
 
     console.button("Redrive").first().click();
     assertThat(console.rows("Dead jobs")).hasCount(3);
@@ -49,6 +50,46 @@ class QueuePageIT {
     console.click("Redrive now");
     assertThat(console.text("Redrove 2 dead letters.")).isVisible();
     assertThat(console.text("No dead letters.")).isVisible();
+  }
+
+  @Test
+  void retriesRunTogetherAndDeadLettersOfOneCauseAreRedriven() throws Exception {
+    console.createTopic("charges");
+    console.post(
+        "/queue", "{'name':'charge','topics':['charges'],'retry_backoff_ms':3600000}", 201);
+    for (String reason : List.of("gateway down", "gateway down", "card declined")) {
+      console.post("/events?topic=charges", "{'value':1}", 201);
+      settleNext("release", reason);
+    }
+    console.open("queue/c1/charge");
+
+    assertThat(console.rows("Retrying jobs")).hasCount(3);
+    console.click("Run all");
+    assertThat(console.dialog()).containsText("3 jobs will be delivered");
+    console.click("Run them now");
+    assertThat(console.text("Started 3 jobs.")).isVisible();
+    for (String reason : List.of("gateway down", "gateway down", "card declined")) {
+      settleNext("reject", reason);
+    }
+    console.link("Dead 3").click();
+    assertThat(console.rows("Errors")).hasCount(2);
+    console.button("Select these").first().click();
+    assertThat(console.rows("Dead jobs")).hasCount(2);
+    assertThat(console.axe().analyze().getViolations()).isEmpty();
+    console.click("Redrive selected");
+    assertThat(console.dialog()).containsText("2 dead letters will be delivered again.");
+    console.click("Redrive now");
+    console.click("Show all");
+
+    assertThat(console.rows("Dead jobs")).containsText("card declined");
+    assertThat(console.stat("Dead letters")).hasText("1");
+  }
+
+  private void settleNext(String type, String reason) throws Exception {
+    String lease =
+        console.post("/queue/charge/take", "{'wait_ms':20000}", 200).required("lease").asString();
+    console.post(
+        "/queue/charge/ack", "{'%s':'%s','reason':'%s'}".formatted(type, lease, reason), 200);
   }
 
   @Test
