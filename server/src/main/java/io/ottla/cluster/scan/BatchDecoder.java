@@ -14,6 +14,9 @@ import java.util.List;
 final class BatchDecoder {
   private WeakReference<DecodedPart> last = new WeakReference<>(null);
 
+  /** The number of records in the batch of {@link #last}, which an erasure lowers. */
+  private int lastRecordCount;
+
   /** The records at the offsets {@code [baseOffset, nextOffset)}. */
   record DecodedPart(long baseOffset, long nextOffset, List<StoredRecord> records) {}
 
@@ -23,10 +26,14 @@ final class BatchDecoder {
       return new DecodedPart(batch.baseOffset(), batch.nextOffset(), List.of());
     }
     DecodedPart decoded = last.get();
-    if (decoded == null || offset < decoded.baseOffset() || offset >= decoded.nextOffset()) {
+    if (decoded == null
+        || batch.recordCount() != lastRecordCount
+        || offset < decoded.baseOffset()
+        || offset >= decoded.nextOffset()) {
       BatchPart part = batch.partAt(offset);
       decoded = new DecodedPart(part.baseOffset(), part.nextOffset(), part.records());
       last = new WeakReference<>(decoded);
+      lastRecordCount = batch.recordCount();
     }
     return decoded;
   }

@@ -196,8 +196,8 @@ public final class QueueReader {
     }
 
     /**
-     * Reads consecutive events from one batch, or skips one missing offset. Returns the next offset
-     * to read.
+     * Reads consecutive events from one batch, or skips the offsets that it lacks. Returns the next
+     * offset to read.
      */
     private long readBatch(QueuePartition partition, DeliveryRange range, long firstOffset)
         throws IOException {
@@ -228,9 +228,20 @@ public final class QueueReader {
         offset++;
       }
       if (offset == firstOffset) {
-        unreadAcks.add(new Ack(AckType.SKIP, range.lease(), firstOffset, ++offset));
+        offset = Math.clamp(endOfGap(batch, index), firstOffset + 1, range.end());
+        unreadAcks.add(new Ack(AckType.SKIP, range.lease(), firstOffset, offset));
       }
       return offset;
+    }
+
+    /** Returns the offset of a batch's record or else its end; 0 if the batch was deleted. */
+    private static long endOfGap(@Nullable DecodedBatch batch, int index) {
+      if (batch == null) {
+        return 0;
+      }
+      return index < batch.records().size()
+          ? batch.records().get(index).offset()
+          : batch.nextOffset();
     }
 
     private @Nullable DecodedBatch nextBatch(QueuePartition partition, long offset)

@@ -218,7 +218,7 @@ public final class QueueErasures {
       count += next.size();
     }
     state.cancelled += count;
-    return jobs.size() - count;
+    return (long) jobs.size() - count;
   }
 
   private List<DeliveryRange> untakenAmong(

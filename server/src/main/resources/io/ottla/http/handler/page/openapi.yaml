@@ -7623,7 +7623,7 @@ components:
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
-        aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
+        aborted: {description: Skipped offsets whose events were aborted or had been erased, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
@@ -7661,7 +7661,7 @@ components:
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
-        aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
+        aborted: {description: Skipped offsets whose events were aborted or had been erased, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
@@ -8105,7 +8105,7 @@ components:
         cancelled: {description: Total number of cancelled jobs, type: integer, format: int64}
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
-        aborted: {description: Skipped records of aborted transactions, type: integer, format: int64}
+        aborted: {description: Skipped offsets whose events were aborted or had been erased, type: integer, format: int64}
         dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
