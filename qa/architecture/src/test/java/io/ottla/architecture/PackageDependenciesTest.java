@@ -76,7 +76,7 @@ class PackageDependenciesTest {
           allow(
               "state.metadata",
               "platform.result platform.stability platform.time state.limit state.schema"
-                  + " storage.topic",
+                  + " storage.record storage.segment storage.topic",
               "platform.json security.authorization storage.record replication.api state.queue"),
           allow(
               "http",

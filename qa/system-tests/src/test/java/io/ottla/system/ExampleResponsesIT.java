@@ -101,6 +101,9 @@ class ExampleResponsesIT {
           new Mask("(?<=\"cursor\":\")[\\w-]+", "<cursor>"),
           new Mask("(?<=\"(id|credential|token)\":\")\\w+", "<random>"),
           new Mask("(?<=\"(used|limit)\":)\\d+", "<amount>"),
+          new Mask(
+              "(?<=\"state\":)\"(running|completed)\",\"requested_at.*?\"waiting\":\\[.*?]",
+              "<progress>"),
           new Mask("whsec_[^\"]+", "<secret>"),
           new Mask("(?<=\"lease\":)\".*]", "<a lease, and events of any partition>"),
           new Mask("(?<=W/\")[\\w-]+", "<checksum>"));

@@ -37,7 +37,12 @@ record IndexedLog(IndexId id, PartitionReader reader, UUID logId) {
   /** Returns the current version, which must be taken before the records are read. */
   LogVersion version(long nowMs) throws IOException {
     long endOffset = offsets().lastStableOffset();
-    return new LogVersion(logId, endOffset, epochBefore(endOffset), 0, nowMs);
+    return new LogVersion(
+        logId,
+        endOffset,
+        epochBefore(endOffset),
+        reader.erasureCount(topicId(), partition()),
+        nowMs);
   }
 
   /** Returns whether each record below the version's end offset was also in that version. */

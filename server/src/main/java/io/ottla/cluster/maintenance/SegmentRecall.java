@@ -18,16 +18,18 @@ final class SegmentRecall {
   private SegmentRecall() {}
 
   /**
-   * Recalls the offloaded segments that begin below an offset. Blocks while their batches are
-   * downloaded and replicated.
+   * Recalls the offloaded segments that overlap the offsets {@code [fromOffset, belowOffset)}.
+   * Blocks while their batches are downloaded and replicated.
    *
    * @return false if a step was not applied, as after a leader change. A later call continues
    * @throws IOException if the bucket is unavailable, or the disks are full
    */
-  static boolean recallBelow(DataGroup group, PartitionReplica replica, long offset)
+  static boolean recall(
+      DataGroup group, PartitionReplica replica, long fromOffset, long belowOffset)
       throws IOException {
     while (true) {
-      Optional<DataCommand.RecallBatches> step = replica.nextRecall(offset, STEP_BYTES);
+      Optional<DataCommand.RecallBatches> step =
+          replica.nextRecall(fromOffset, belowOffset, STEP_BYTES);
       if (step.isEmpty()) {
         return true;
       }

@@ -340,6 +340,18 @@ final class Replay implements AutoCloseable {
         closingEntry(group, DataEntryCodec.encode(List.of(DataCommand.OfTransaction.of(command)))));
   }
 
+  /** Applies a closing entry with one command to a data group. */
+  CommandResult apply(int group, DataCommand command) throws IOException {
+    return dataGroup(group)
+        .apply(closingEntry(group, DataEntryCodec.encode(List.of(command))))
+        .getFirst();
+  }
+
+  /** Deletes the files of replaced segments, which no checkpoint needs here. */
+  void deleteObsoleteFiles(int group) throws IOException {
+    dataGroup(group).capture().obsoleteFiles().release();
+  }
+
   /** Applies a closing entry to the metadata group. */
   MetadataResult apply(MetadataCommand command) throws IOException {
     return metadata().apply(closingEntry(METADATA_GROUP, MetadataCodec.encode(command)));

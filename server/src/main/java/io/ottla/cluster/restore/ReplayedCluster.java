@@ -7,6 +7,7 @@ import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.BackupPeriod;
 import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
@@ -46,7 +47,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   private static final int READ_BYTES = 1 << 20;
 
   private final Replay replay;
-  private final RestorePointSummary summary;
+  private RestorePointSummary summary;
 
   /** The Kafka transactions that were open at the restore point, and are now aborted. */
   private final List<OpenTransaction> undecided;
@@ -103,7 +104,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   }
 
   /** Repeats until all outboxes are empty, because a parent forwards parts to its children. */
-  private static void deliverOutboxes(Replay replay) throws IOException {
+  static void deliverOutboxes(Replay replay) throws IOException {
     boolean hasDelivered;
     do {
       hasDelivered = false;
@@ -259,6 +260,27 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   /** Returns the transactions that a data group had committed, and their losses. */
   public CommitHistory.Snapshot commitHistory(int group) {
     return replay.dataGroup(group).transactions().receipts().history().snapshot();
+  }
+
+  /**
+   * Erases from some topics what erasures by key have removed since the restore point. Called once,
+   * before any events or queue states are read.
+   *
+   * @param newName the name under which the only topic is restored, if it is another
+   * @param newest the latest known metadata of the cluster
+   */
+  public void repeatErasures(
+      List<Topic> topics, Optional<String> newName, ClusterView newest, RestoreProgress progress)
+      throws IOException {
+    var repeated = RepeatedErasures.of(view(), replay.guardedTimeMs(), newest);
+    int count = 0;
+    for (Topic topic : topics) {
+      List<Erasure> erasures =
+          repeated.in(topic, newName.orElse(topic.name()), Integer.MAX_VALUE, 0);
+      ReplayEraser.erase(replay, topic, erasures, /* mustFinish= */ true, progress);
+      count += erasures.size();
+    }
+    summary = summary.withRepeatedErasures(count);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.ottla.cluster.restore;
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 import static java.util.Objects.requireNonNull;
 
+import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.FileDownloader;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestoreChain;
@@ -15,15 +16,20 @@ import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.replication.rebuild.ReplicaBootstrap;
 import io.ottla.state.datagroup.OfflineDataGroup;
 import io.ottla.state.metadata.BackupDamage;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Topic;
 import io.ottla.state.transaction.EventLoss;
 import io.ottla.state.transaction.TransactionCommand.RecordLosses;
 import io.ottla.storage.segment.RemoteSegment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -83,6 +89,7 @@ final class ReplicaWriter {
       giveUpLostJobs(replay);
       recordLoss(replay);
       replay.fenceTransactionalIds();
+      repeatErasures(replay);
       replay.fenceConsumers();
       for (GroupSpec group : groups) {
         if (group.number() == METADATA_GROUP) {
@@ -91,6 +98,45 @@ final class ReplicaWriter {
           writeDataGroup(group, replay);
         }
       }
+    }
+  }
+
+  /**
+   * Starts the later erasures in the restored cluster, and does at once what needs no offloaded
+   * segment.
+   */
+  private void repeatErasures(Replay replay) throws IOException {
+    RepeatedErasures repeated = readErasures();
+    ClusterIdentity identity = request.identity();
+    boolean hasAllGroups =
+        !identity.usesCells() || identity.brokers().size() == ClusterLayout.CELL_BROKERS;
+    if (hasAllGroups && repeated.count() > 0) {
+      ReplayedCluster.deliverOutboxes(replay); // They may have events of the keys.
+    }
+    int lastEpoch = Math.toIntExact(request.counters().term());
+    long nowMs = identity.backupPeriods().getLast().toMs();
+    // Those whose topics did not exist yet are kept for a restore that undoes this one.
+    List<Erasure> kept = new ArrayList<>(repeated.later());
+    for (Topic topic : repeated.restored().topics()) {
+      List<Erasure> erasures = repeated.in(topic, topic.name(), lastEpoch, nowMs);
+      ReplayEraser.erase(replay, topic, erasures, /* mustFinish= */ false, progress);
+      kept.addAll(erasures);
+    }
+    if (!kept.isEmpty() && replay.metadata().view().identity().isPresent()) {
+      replay.apply(new MetadataCommand.PutErasures(kept));
+    }
+  }
+
+  private RepeatedErasures readErasures() throws IOException {
+    ClusterView restored = SelectedBackup.readMetadata(chain);
+    if (request.erasuresRestorePoint() == request.restorePoint()) {
+      return new RepeatedErasures(restored, List.of());
+    }
+    ClusterArchive archive = chain.archive();
+    try (RestoreChain newest =
+        RestoreChain.load(archive, archive.restorePoint(request.erasuresRestorePoint()))) {
+      return RepeatedErasures.of(
+          restored, chain.restorePoint().guardedTimeMs(), SelectedBackup.readMetadata(newest));
     }
   }
 

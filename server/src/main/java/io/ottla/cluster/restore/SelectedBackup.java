@@ -222,7 +222,8 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
         chain.restorePoint().time(),
         objects.size(),
         objects.stream().mapToLong(ObjectRef::sizeBytes).sum(),
-        List.of());
+        List.of(),
+        0);
   }
 
   /** Reads the metadata at the restore point, without downloading any segment. */
@@ -248,6 +249,31 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     } catch (DamagedArchiveException e) {
       return Optional.empty();
     }
+  }
+
+  /** The metadata of a restore point. Immutable. */
+  public record MetadataAt(long restorePoint, ClusterView view) {}
+
+  /**
+   * Reads the metadata that knows the most erasures: the newest that is intact, and is not merely
+   * an earlier one that a restore has made the newest again.
+   */
+  public MetadataAt readLatestErasures() throws IOException {
+    ClusterArchive archive = chain.archive();
+    long selected = chain.restorePoint().number();
+    long number = newest.number();
+    while (number > selected) {
+      RestorePoint point = archive.lastIntact(number).orElse(chain.restorePoint());
+      number = point.number() - 1;
+      if (point.number() > selected && point.kind() != RestorePoint.Kind.TAKE_OVER) {
+        try (RestoreChain other = RestoreChain.load(archive, point)) {
+          return new MetadataAt(point.number(), readMetadata(other));
+        } catch (DamagedArchiveException e) {
+          number = Math.min(number, ObjectKeys.generation(e.key()).orElse(number));
+        }
+      }
+    }
+    return new MetadataAt(selected, readMetadata());
   }
 
   /** Runs an operation on any restore point of this backup. */

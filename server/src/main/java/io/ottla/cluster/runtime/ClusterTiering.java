@@ -75,6 +75,15 @@ final class ClusterTiering {
     };
   }
 
+  /** Returns the cluster's backup, or empty if it writes none. */
+  static Optional<ClusterArchive> archive(Cluster cluster, ClusterContext context) {
+    return context
+        .settings()
+        .bucket()
+        .filter(_ -> !cluster.identity().isDrill())
+        .map(settings -> ClusterArchive.of(settings.bucket(), cluster.identity()));
+  }
+
   /** Returns the unstarted task that offloads segments, or empty if the cluster has no backup. */
   static Optional<RecurringTask> newOffloadTask(Cluster cluster, ClusterContext context) {
     BucketSettings settings = context.settings().bucket().orElse(null);

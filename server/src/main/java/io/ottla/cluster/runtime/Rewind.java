@@ -3,6 +3,7 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.restore.OwnHistory;
+import io.ottla.cluster.restore.RepeatedErasures;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.ClusterRestorer.RestoreOptions;
@@ -46,6 +47,18 @@ record Rewind(Cluster cluster) {
     }
     return last.filter(_ -> options.from().isEmpty())
         .map(point -> Instant.ofEpochMilli(point.timeMs()));
+  }
+
+  /**
+   * Throws {@code NOT_READY} if the cluster has an erasure by key that was not yet in its backup
+   * when the rewind began. It is there after {@link #prepareUndo}.
+   */
+  void requireKnown(RepeatedErasures erasures) throws RestoreRejectedException {
+    if (!cluster.view().erasures().all().stream().allMatch(erasures::knows)) {
+      throw new RestoreRejectedException(
+          ErrorCode.NOT_READY,
+          "an erasure was requested during the rewind, or just before it: repeat the rewind");
+    }
   }
 
   private static RestoreRejectedException irreversible(String reason) {

@@ -4,6 +4,7 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.http.handler.ClusterRoutes;
 import io.ottla.http.handler.ConsumerRoutes;
+import io.ottla.http.handler.ErasureRoutes;
 import io.ottla.http.handler.EventRoutes;
 import io.ottla.http.handler.FeatureRoutes;
 import io.ottla.http.handler.GroupRoutes;
@@ -82,6 +83,7 @@ final class Routes {
     routes.addAll(new ClusterRoutes(services).routes());
     routes.addAll(new BackupRoutes(services).routes());
     routes.addAll(new TopicRoutes(services).routes());
+    routes.addAll(new ErasureRoutes(services).routes());
     routes.addAll(new LimitRoutes(services).routes());
     routes.addAll(new FeatureRoutes(services).routes());
     routes.addAll(new ProducerRoutes(services).routes());

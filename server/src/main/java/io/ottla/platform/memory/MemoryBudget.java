@@ -194,6 +194,14 @@ public record MemoryBudget(
   }
 
   /**
+   * Returns the memory for one replica of the erasures by key. It is part of the headroom, and a
+   * tenth of the memory for requests, which is 1% of the heap, but at most 8 MiB.
+   */
+  public long erasureBytes() {
+    return Math.min(requestBytes / 10, 8L << 20);
+  }
+
+  /**
    * Returns the memory for the cache of parsed schemas. It is part of the headroom, and twice
    * {@link #schemaBytes}, but at least the 16 MiB that the largest schema needs.
    */

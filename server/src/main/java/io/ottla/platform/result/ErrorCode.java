@@ -88,6 +88,8 @@ public enum ErrorCode {
   /** The subject's mode forbids the change, or an import would overwrite another schema. */
   SCHEMA_CHANGE_NOT_ALLOWED(Category.UNPROCESSABLE, false),
   TOO_MANY_SCHEMAS(Category.LIMIT_REACHED, false),
+  ERASURE_NOT_FOUND(Category.NOT_FOUND, false),
+  TOO_MANY_ERASURES(Category.LIMIT_REACHED, false),
   TOO_MANY_DELAYED(Category.LIMIT_REACHED, true),
   /** The memory for deduplication is full of ids or keys that are within their minimum window. */
   TOO_MANY_IDS(Category.LIMIT_REACHED, true),

@@ -34,6 +34,7 @@ public enum OperationType {
   TOPIC_CREATE("topic.create"),
   TOPIC_ALTER("topic.alter"),
   TOPIC_TRIM("topic.trim"),
+  TOPIC_ERASE("topic.erase"),
   TOPIC_DELETE("topic.delete"),
   GROUP_DELETE("group.delete"),
   OFFSET_RESET("offset.reset"),

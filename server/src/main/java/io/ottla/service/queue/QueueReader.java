@@ -260,6 +260,7 @@ public final class QueueReader {
       return batchCache.batchAt(
           copy,
           partition.cluster().historyId(),
+          partition.lastErasureMs(),
           partition.id(),
           offset,
           false,

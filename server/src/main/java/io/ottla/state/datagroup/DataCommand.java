@@ -15,11 +15,12 @@ import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.webhook.LoggedAttempt;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.LogTiering;
-import io.ottla.storage.record.Compression;
+import io.ottla.storage.log.SegmentErasure;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.segment.RemoteSegment;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.UUID;
@@ -40,7 +41,7 @@ public sealed interface DataCommand {
     int partition();
   }
 
-  /** A command that rolls, rewrites or moves segments, and changes no other state. */
+  /** A command that rolls, rewrites or moves segments, or belongs to such work. */
   sealed interface OfSegments extends OfPartition {}
 
   /**
@@ -169,25 +170,46 @@ public sealed interface DataCommand {
   record RollSegment(UUID topicId, int partition, long baseOffset) implements OfSegments {}
 
   /**
-   * Does part of the work of a later {@link ErasePrefix} with the same offset, so that no single
-   * entry takes long to apply. Offset 0 discards that work.
+   * Begins the copy for a later {@link EraseRecords}, and discards any other. The copy is not
+   * replicated state. {@link SegmentErasure#NONE} only discards.
    */
-  record PrepareErasure(UUID topicId, int partition, long offset) implements OfSegments {}
+  record PrepareErasure(UUID topicId, int partition, SegmentErasure erasure)
+      implements OfSegments {}
+
+  /** Continues the copy of {@link PrepareErasure}, so that no single entry takes long to apply. */
+  record ContinueErasure(UUID topicId, int partition) implements OfSegments {}
 
   /**
-   * Rewrites the first segment without the records below an offset. Has no effect if the offset
-   * exceeds the log start offset.
+   * Rewrites closed segments without some of their records. Takes effect at most once.
    *
-   * @param compression the codec to use if the segment is a compacted one
+   * @param progress what this adds to each erasure by key, by its id; empty if only records below
+   *     the log start offset are removed
    */
-  record ErasePrefix(UUID topicId, int partition, long offset, Compression compression)
+  record EraseRecords(
+      UUID topicId, int partition, SegmentErasure erasure, Map<UUID, ErasureProgress> progress)
       implements OfSegments {}
+
+  /**
+   * Records that erasures by key have nothing to remove below some offsets. Idempotent.
+   *
+   * @param progress by the id of the erasure; without erased events
+   */
+  record AdvanceErasures(UUID topicId, int partition, Map<UUID, ErasureProgress> progress)
+      implements OfSegments {}
+
+  /** Drops the progress of erasures by key that are complete, in all partitions. Idempotent. */
+  record ForgetErasures(List<UUID> erasureIds) implements DataCommand {
+    public ForgetErasures {
+      erasureIds = List.copyOf(erasureIds);
+    }
+  }
 
   /**
    * Replaces the files of a closed segment with its object in the bucket; see {@link
    * LogTiering#offload}. Has no effect on a compacted partition.
    */
-  record OffloadSegment(UUID topicId, int partition, long baseOffset, RemoteSegment object)
+  record OffloadSegment(
+      UUID topicId, int partition, long baseOffset, int rewrites, RemoteSegment object)
       implements OfSegments {}
 
   /**

@@ -77,12 +77,16 @@ import java.util.UUID;
  * 14 queue            long sourceId | QueueCommand
  * 20 fence            int partitionCount
  * 21 roll             long baseOffset
- * 22 prepare erasure  long offset
- * 23 erase prefix     long offset | byte Kafka compression id
+ * 22 prepare erasure  erasure
+ * 23 erase records    ErasureProgress by erasure id | erasure
  * 25 complete compaction  long endOffset | long timeMs | long firstTombstoneOffset
+ * 27 continue erasure none
+ * 28 advance erasures ErasureProgress by erasure id
  * 30 log attempt      long sourceId | LoggedAttempt
- * 40 offload          long baseOffset | text key | long sizeBytes | text sha256 | long logBytes
- * 41 recall           long baseOffset | long nextOffset | long positionBytes | batches
+ * 40 offload          long baseOffset | int rewrites | text key | long sizeBytes | text sha256
+ *                     | long logBytes
+ * 41 recall           long baseOffset | int rewrites | long nextOffset | long positionBytes
+ *                     | batches
  *
  * Group commands: the body is
  *  7 expire producers         int count | count × long producerId
@@ -96,6 +100,7 @@ import java.util.UUID;
  * 19 digest state             long checkId
  * 24 padding                  zeros
  * 26 fence appends            long topicId msb, lsb | byte isFenced
+ * 29 forget erasures          (long id msb, lsb) up to the end
  *
  * token: a type byte, followed by
  *  0 no token         nothing
@@ -108,6 +113,7 @@ import java.util.UUID;
  *
  * partitionId  long topicId msb | long topicId lsb | int partition
  * delays       int count | count × (int first | int end | long dueMs)
+ * erasure      long firstOffset | long nextOffset | int rewrites | RetainedOffsets
  * mark         long line | long checksum
  * text         unsigned short length | ASCII
  * owner        unsigned byte length | id (ASCII)
@@ -163,6 +169,7 @@ public final class DataEntryCodec {
   private static final byte PADDING = 24;
   private static final byte COMPLETE_COMPACTION = 25;
   private static final byte FENCE_APPENDS = 26;
+  private static final byte FORGET_ERASURES = 29;
   private static final byte LOG_ATTEMPT = 30;
 
   private DataEntryCodec() {}
@@ -196,6 +203,7 @@ public final class DataEntryCodec {
       case DropSplitCheckpoints _ -> Integer.BYTES;
       case DigestState _ -> Long.BYTES;
       case FenceAppends _ -> 2 * Long.BYTES + 1;
+      case DataCommand.ForgetErasures forget -> 2 * Long.BYTES * forget.erasureIds().size();
       case Padding padding -> padding.sizeBytes();
       case SetLimits set -> set.limits().toBytes().length;
       case OfTransaction transaction -> transaction.payload().remaining();
@@ -262,6 +270,7 @@ public final class DataEntryCodec {
           case DropPartition drop -> DROP;
           case FencePartitionCount _ -> FENCE_PARTITION_COUNT;
           case FenceAppends _ -> FENCE_APPENDS;
+          case DataCommand.ForgetErasures _ -> FORGET_ERASURES;
           case AdvanceLogStartOffset trim -> TRIM;
           case OfSegments change -> SegmentCommandCodec.kindOf(change);
           case CompleteCompaction _ -> COMPLETE_COMPACTION;
@@ -293,6 +302,8 @@ public final class DataEntryCodec {
       case DigestState digest -> out.putLong(digest.checkId());
       case FenceAppends fence ->
           writeTopicId(fence.topicId(), out).put((byte) (fence.isFenced() ? 1 : 0));
+      case DataCommand.ForgetErasures forget ->
+          forget.erasureIds().forEach(id -> writeTopicId(id, out));
       case Padding padding -> out.position(out.position() + padding.sizeBytes());
       case SetLimits set -> out.put(set.limits().toBytes());
       case DropSplitCheckpoints drop -> out.putInt(drop.groupCount());
@@ -477,6 +488,7 @@ public final class DataEntryCodec {
           case DIGEST_STATE -> new DigestState(body.getLong());
           case FENCE_APPENDS ->
               new FenceAppends(new UUID(body.getLong(), body.getLong()), body.get() != 0);
+          case FORGET_ERASURES -> SegmentCommandCodec.readForgetErasures(body);
           case PADDING -> new Padding(readRemaining(body).remaining());
           case SET_LIMITS -> new SetLimits(readLimits(body));
           case TRANSACTION -> new OfTransaction(readRemaining(body));

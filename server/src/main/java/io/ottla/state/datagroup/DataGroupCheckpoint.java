@@ -50,6 +50,7 @@ import java.util.UUID;
  * 12 compactions     CompactionHistories
  * 20 webhook attempts  AttemptTable
  * 21 append fences   AppendFences
+ * 22 erasures        DataGroupErasures
  *
  * topicId            long msb | long lsb
  * }</pre>

@@ -38,7 +38,6 @@ import io.ottla.state.queue.QueueTable;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.state.webhook.AttemptTable;
 import io.ottla.storage.log.PartitionLog;
-import io.ottla.storage.log.RemoteExtent;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -111,12 +110,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final DataGroupLimits limits = new DataGroupLimits();
   private final SegmentLimit segmentLimit =
       new SegmentLimit(partitions.values(), limits, this::compactionHistory);
+  private final SegmentCommands segmentCommands = new SegmentCommands(this, segmentLimit);
   private final DataGroupProducers producers;
   private final DataGroupTransactions transactions;
   private final EventIdTracker eventIds;
   private final DataGroupQueues queues =
       new DataGroupQueues(new QueueTable(limits::get, partitions::size));
   private final CompactionHistories compactions = new CompactionHistories();
+  private final DataGroupErasures erasures = new DataGroupErasures();
   private final PartitionCountFences fences = new PartitionCountFences();
   private final AppendFences appendFences = new AppendFences();
   private final DataGroupAttempts attempts =
@@ -171,7 +172,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
             fences,
             compactions,
             attempts,
-            appendFences);
+            appendFences,
+            erasures);
     this.appender =
         new PartitionAppender(this, producers, eventIds, segmentLimit, appendFences, listener);
     this.opener =
@@ -262,6 +264,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
+  public DataGroupErasures erasures() {
+    return erasures;
+  }
+
+  @Override
   public int partitionCountFence(PartitionId partition) {
     return fences.get(partition);
   }
@@ -278,16 +285,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public PartitionSummary summary(PartitionReplica replica) {
-    RemoteExtent remote = replica.remoteExtent();
-    return new PartitionSummary(
-        replica.metadata().id(),
-        replica.offsets(),
-        replica.compactableBelow(),
-        replica.sizeBytes(),
-        directories.relativePath(replica.directoryName()).toString(),
-        replica.log().epochs(),
-        remote.sizeBytes(),
-        remote.endOffset());
+    return replica.summary(erasures.erasureCount(replica.id()), directories);
   }
 
   @Override
@@ -347,6 +345,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
         + fences.heapBytes()
         + appendFences.heapBytes()
         + compactions.heapBytes()
+        + erasures.heapBytes()
         + splitCheckpoints.heapBytes();
   }
 
@@ -466,8 +465,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
           drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
       case AdvanceLogStartOffset trim -> trim(trim);
       case DataCommand.OfSegments change ->
-          SegmentCommands.apply(
-              change, findForUpdate(change.topicId(), change.partition()), segmentLimit);
+          segmentCommands.apply(change, findForUpdate(change.topicId(), change.partition()));
+      case DataCommand.ForgetErasures forget -> erasures.apply(forget);
       case DataCommand.CompleteCompaction complete -> compactions.apply(complete, partitions);
       case DataCommand.LogAttempt log -> attempts.apply(log, this);
       case DataCommand.Padding _ -> CommandResult.DONE;

@@ -52,6 +52,9 @@ public interface LeaderReplica {
   /** Returns a partition's compaction history, which is empty if the partition is unknown. */
   CompactionHistory compactionHistory(PartitionId partition);
 
+  /** Returns the progress of the erasures by key in the partitions. */
+  DataGroupErasures erasures();
+
   /** Returns the highest count of a {@link DataCommand.FencePartitionCount}, or 0. */
   int partitionCountFence(PartitionId partition);
 

@@ -2,6 +2,7 @@ package io.ottla.state.datagroup;
 
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.OffsetLookup;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.SegmentSource;
@@ -198,6 +199,11 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   public long compactableBelow(UUID topicId, int partition) {
     PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null ? 0 : replica.compactableBelow();
+  }
+
+  @Override
+  public long erasureCount(UUID topicId, int partition) {
+    return stateMachine.erasures().erasureCount(new PartitionId(topicId, partition));
   }
 
   @Override

@@ -4,6 +4,8 @@ import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionSummary;
 import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
@@ -14,6 +16,7 @@ import io.ottla.storage.log.LogRepair;
 import io.ottla.storage.log.LogTiering;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.log.RemoteExtent;
+import io.ottla.storage.log.SegmentErasure;
 import io.ottla.storage.segment.SegmentSalvage;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
@@ -40,6 +43,9 @@ public final class PartitionReplica {
   private volatile PartitionConfig config;
   private volatile String directoryName;
   private volatile boolean dropped;
+
+  /** Not replicated. */
+  private volatile Optional<ErasureDelay> erasureDelay = Optional.empty();
 
   /**
    * Completes with the directory's new name once the partition has been dropped and its directory
@@ -76,6 +82,10 @@ public final class PartitionReplica {
   /** Returns the id of the topic. */
   public UUID topicId() {
     return metadata.topicId();
+  }
+
+  public PartitionId id() {
+    return metadata.id();
   }
 
   /** Returns the name of the topic. */
@@ -150,6 +160,11 @@ public final class PartitionReplica {
     return log.tiering().extent();
   }
 
+  /** See {@link LogTiering#hasOffloaded}. */
+  public boolean hasOffloaded(long firstOffset, long nextOffset) {
+    return log.tiering().hasOffloaded(firstOffset, nextOffset);
+  }
+
   /** Returns the offloaded segments in offset order. */
   public List<LogTiering.Offloaded> offloadedSegments() {
     return log.tiering().offloadedSegments();
@@ -168,10 +183,10 @@ public final class PartitionReplica {
   /**
    * Downloads the next part of an offloaded segment to recall; see {@link LogTiering#nextRecall}.
    */
-  public Optional<DataCommand.RecallBatches> nextRecall(long belowOffset, int maxBytes)
-      throws IOException {
+  public Optional<DataCommand.RecallBatches> nextRecall(
+      long fromOffset, long belowOffset, int maxBytes) throws IOException {
     return log.tiering()
-        .nextRecall(belowOffset, maxBytes)
+        .nextRecall(fromOffset, belowOffset, maxBytes)
         .map(recall -> new DataCommand.RecallBatches(topicId(), partition(), recall));
   }
 
@@ -204,22 +219,35 @@ public final class PartitionReplica {
   }
 
   /**
-   * Returns and clears the reason why a {@link DataCommand.PrepareErasure} failed on this replica.
+   * Returns and clears the reason why a {@link DataCommand.ContinueErasure} failed on this replica.
    */
   public Optional<String> takeErasureFailure() {
-    return log.prefixEraser().takeFailure();
+    return log.eraser().takeFailure();
   }
 
-  /**
-   * Returns whether this replica has copied all records that an erasure below this offset retains.
-   */
-  public boolean isErasurePrepared(long offset) {
-    return log.prefixEraser().isPrepared(offset);
+  /** Returns whether this replica has begun the copy for an erasure, and has not discarded it. */
+  public boolean isCopying(SegmentErasure erasure) {
+    return log.eraser().isCopying(erasure);
+  }
+
+  /** Returns whether this replica has copied all records that an erasure retains. */
+  public boolean isPrepared(SegmentErasure erasure) {
+    return log.eraser().isPrepared(erasure);
   }
 
   /** Returns whether an unfinished erasure takes up disk space on this replica. */
   public boolean hasErasureCopy() {
-    return log.prefixEraser().hasCopy();
+    return log.eraser().hasCopy();
+  }
+
+  /** Returns why the last attempt to erase keys has failed, if this replica's node made it. */
+  public Optional<ErasureDelay> erasureDelay() {
+    return erasureDelay;
+  }
+
+  /** Records the outcome of an attempt to erase keys. Any thread may call this. */
+  public void setErasureDelay(Optional<ErasureDelay> delay) {
+    erasureDelay = delay;
   }
 
   /** Returns the component that detects and repairs corruption in the partition's log. */
@@ -238,6 +266,20 @@ public final class PartitionReplica {
   /** Returns the log start offset, the last stable offset and the log end offset. */
   public LogOffsets offsets() {
     return LogOffsets.of(log);
+  }
+
+  PartitionSummary summary(long erasureCount, PartitionDirectories directories) {
+    RemoteExtent remote = remoteExtent();
+    return new PartitionSummary(
+        id(),
+        offsets(),
+        compactableBelow(),
+        erasureCount,
+        sizeBytes(),
+        directories.relativePath(directoryName).toString(),
+        log.epochs(),
+        remote.sizeBytes(),
+        remote.endOffset());
   }
 
   long heapBytes() {

@@ -16,6 +16,7 @@ sealed interface StateComponent
     permits AppendFences,
         DataGroupAttempts,
         DataGroupConsumers,
+        DataGroupErasures,
         DataGroupLimits,
         DataGroupQueues,
         DataGroupReceipts,
@@ -34,7 +35,8 @@ sealed interface StateComponent
     PARTITION_COUNT_FENCES(11),
     COMPACTION_HISTORIES(12),
     WEBHOOK_ATTEMPTS(20),
-    APPEND_FENCES(21);
+    APPEND_FENCES(21),
+    ERASURES(22);
 
     final byte id;
 

@@ -26,7 +26,8 @@ public final class ClusterView {
               TreePMap.empty(),
               BackupWriters.NONE,
               BackupDamage.NONE,
-              SchemaRegistry.EMPTY),
+              SchemaRegistry.EMPTY,
+              ErasureTable.EMPTY),
           new Counters(0, 0, 0),
           TopicIndex.EMPTY,
           Registrations.empty(),
@@ -67,7 +68,8 @@ public final class ClusterView {
       TreePMap<String, IncomingWebhook> incomingWebhooks,
       BackupWriters backupWriters,
       BackupDamage backupDamage,
-      SchemaRegistry schemas) {}
+      SchemaRegistry schemas,
+      ErasureTable erasures) {}
 
   /** The id allocation and partition placement counters; see {@link ClusterState}. */
   record Counters(long consumersRegistered, long producersRegistered, long partitionsPlaced) {
@@ -381,7 +383,13 @@ public final class ClusterView {
             ? settings.incomingWebhooks.plus(name, webhook.get())
             : settings.incomingWebhooks.minus(name);
     return with(
-        new Settings(identity(), limits(), updated, backupWriters(), backupDamage(), schemas()));
+        new Settings(
+            identity(), limits(), updated, backupWriters(), backupDamage(), schemas(), erasures()));
+  }
+
+  /** Returns the erasures by key that are running, or that a restore may have to repeat. */
+  public ErasureTable erasures() {
+    return settings.erasures;
   }
 
   /** Returns the schema registry. */
@@ -422,7 +430,8 @@ public final class ClusterView {
             settings.incomingWebhooks,
             backupWriters(),
             backupDamage(),
-            schemas()));
+            schemas(),
+            erasures()));
   }
 
   ClusterView with(StateLimits newLimits) {
@@ -433,7 +442,8 @@ public final class ClusterView {
             settings.incomingWebhooks,
             backupWriters(),
             backupDamage(),
-            schemas()));
+            schemas(),
+            erasures()));
   }
 
   ClusterView with(SchemaRegistry newSchemas) {
@@ -444,19 +454,44 @@ public final class ClusterView {
             settings.incomingWebhooks,
             backupWriters(),
             backupDamage(),
-            newSchemas));
+            newSchemas,
+            erasures()));
   }
 
   ClusterView with(BackupWriters writers) {
     return with(
         new Settings(
-            identity(), limits(), settings.incomingWebhooks, writers, backupDamage(), schemas()));
+            identity(),
+            limits(),
+            settings.incomingWebhooks,
+            writers,
+            backupDamage(),
+            schemas(),
+            erasures()));
   }
 
   ClusterView with(BackupDamage damage) {
     return with(
         new Settings(
-            identity(), limits(), settings.incomingWebhooks, backupWriters(), damage, schemas()));
+            identity(),
+            limits(),
+            settings.incomingWebhooks,
+            backupWriters(),
+            damage,
+            schemas(),
+            erasures()));
+  }
+
+  ClusterView with(ErasureTable newErasures) {
+    return with(
+        new Settings(
+            identity(),
+            limits(),
+            settings.incomingWebhooks,
+            backupWriters(),
+            backupDamage(),
+            schemas(),
+            newErasures));
   }
 
   ClusterView with(RejectedTopic topic) {
@@ -539,7 +574,8 @@ public final class ClusterView {
         List.copyOf(incomingWebhooks()),
         Optional.of(backupWriters()).filter(writers -> !writers.equals(BackupWriters.NONE)),
         schemas().snapshot(),
-        Optional.of(backupDamage()).filter(damage -> !damage.equals(BackupDamage.NONE)));
+        Optional.of(backupDamage()).filter(damage -> !damage.equals(BackupDamage.NONE)),
+        List.copyOf(erasures().all()));
   }
 
   static ClusterView of(ClusterState state) {
@@ -550,6 +586,7 @@ public final class ClusterView {
             .with(state.backupWriters().orElse(BackupWriters.NONE))
             .with(state.backupDamage().orElse(BackupDamage.NONE))
             .with(state.schemas().map(SchemaRegistry::of).orElse(SchemaRegistry.EMPTY))
+            .with(ErasureTable.EMPTY.with(state.erasures()))
             .withRestoring(state.restoringTopics())
             .withDeletions(state.topicDeletions())
             .with(

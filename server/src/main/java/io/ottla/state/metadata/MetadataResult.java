@@ -139,4 +139,8 @@ public sealed interface MetadataResult {
   /** The known writers of the backup were replaced. */
   @JsonTypeName("backup_writers_set")
   record BackupWritersSet() implements MetadataResult {}
+
+  /** A command for erasures has taken effect, now or earlier. */
+  @JsonTypeName("erasures_changed")
+  record ErasuresChanged() implements MetadataResult {}
 }

@@ -184,23 +184,42 @@ public final class MetadataStateMachine implements ReplicatedState {
       case BeginRestore begin ->
           new Transition(view.withRestoring(begin.topics()), new MetadataResult.RestoreBegun());
       case FinishRestore finish -> finishRestore(view, finish, now);
-      case AbandonRestore abandon ->
-          new Transition(
-              view.restoringTopic(abandon.topicId()).isPresent()
-                  ? view.withRestoring(List.of())
-                  : view,
-              new MetadataResult.RestoreAbandoned());
+      case AbandonRestore abandon -> abandonRestore(view, abandon);
 
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics(), now);
       case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
       case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
       case MetadataCommand.ChangeSchemas change -> changeSchemas(view, change);
+      case MetadataCommand.StartErasure start -> startErasure(view, start, now);
+      case MetadataCommand.CompleteErasure(UUID id, long events) ->
+          setErasures(view, view.erasures().complete(id, events, now));
+      case MetadataCommand.ExpireErasures(long beforeMs) ->
+          setErasures(view, view.erasures().expire(beforeMs));
+      case MetadataCommand.PutErasures put ->
+          setErasures(view, view.erasures().with(put.erasures()));
       case MetadataCommand.MarkRecovery mark -> markRecovery(view, mark);
       case SkipIds skip ->
           new Transition(
               view.with(view.counters().atLeast(skip.consumers(), skip.producers())),
               new MetadataResult.IdsSkipped());
     };
+  }
+
+  private static Transition startErasure(
+      ClusterView view, MetadataCommand.StartErasure start, ClockReading now) {
+    return view.topic(start.topicId())
+        .map(topic -> setErasures(view, view.erasures().start(start, topic, now)))
+        .orElseGet(() -> new Transition(view, new MetadataResult.TopicUnknown()));
+  }
+
+  private static Transition setErasures(ClusterView view, ErasureTable erasures) {
+    return new Transition(view.with(erasures), new MetadataResult.ErasuresChanged());
+  }
+
+  private static Transition abandonRestore(ClusterView view, AbandonRestore abandon) {
+    return new Transition(
+        view.restoringTopic(abandon.topicId()).isPresent() ? view.withRestoring(List.of()) : view,
+        new MetadataResult.RestoreAbandoned());
   }
 
   private static Transition markRecovery(ClusterView view, MetadataCommand.MarkRecovery mark) {

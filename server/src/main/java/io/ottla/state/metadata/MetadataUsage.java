@@ -46,6 +46,7 @@ public final class MetadataUsage {
       case MetadataCommand.ReplaceIncomingWebhook _ ->
           checkGrowth(StateKind.INCOMING_WEBHOOKS, before, after);
       case MetadataCommand.ChangeSchemas _ -> checkGrowth(StateKind.SCHEMAS, before, after);
+      case MetadataCommand.StartErasure _ -> checkGrowth(StateKind.ERASURES, before, after);
       case MetadataCommand.PutTopics _, MetadataCommand.UnregisterConsumer _ -> Optional.empty();
       default ->
           checkPartitions(before, after)
@@ -98,6 +99,7 @@ public final class MetadataUsage {
       case QUEUES -> new TreeMap<>(view.queueIndex().usageByOwner());
       case QUEUE_PARTITIONS -> queuePartitionsByOwner(view);
       case INCOMING_WEBHOOKS -> new TreeMap<>(Map.of("", (long) view.incomingWebhooks().size()));
+      case ERASURES -> new TreeMap<>(Map.of("", view.erasures().heapBytes()));
       case SCHEMAS -> new TreeMap<>(view.schemas().usageByHolder());
       default -> throw new IllegalArgumentException("not stored in the metadata: " + kind);
     };

@@ -115,6 +115,13 @@ public interface PartitionReader {
   long compactableBelow(UUID topicId, int partition);
 
   /**
+   * Returns how often an erasure by key has removed records from the partition, or 0 if it is
+   * unknown. The count is replicated, and rises after the records are gone. A cache of records is
+   * therefore valid while the count equals the one that was read before them.
+   */
+  long erasureCount(UUID topicId, int partition);
+
+  /**
    * Returns the partition's offsets, size and location on this replica, or empty if the partition
    * is unknown.
    */

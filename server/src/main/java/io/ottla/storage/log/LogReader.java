@@ -3,6 +3,7 @@ package io.ottla.storage.log;
 import io.ottla.storage.record.BatchFormat;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.Segment;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /** Reads the batches of a partition's log. Thread-safe. */
 public final class LogReader {
@@ -100,6 +102,15 @@ public final class LogReader {
         // An index was concurrently removed together with its batches, so read again.
       }
     }
+  }
+
+  /**
+   * Returns a predicate that matches those of the given batches whose transaction has aborted.
+   * Batches of open transactions do not match.
+   */
+  public Predicate<RecordBatch> findAborted(ByteBuffer batches) throws IOException {
+    return LogTransactions.findAborted(
+        log.transactions().indexes(), batches, log.repair().source());
   }
 
   ByteBuffer stripAborted(ByteBuffer batches, List<AbortIndex> indexes) throws IOException {

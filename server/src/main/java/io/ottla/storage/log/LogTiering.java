@@ -9,6 +9,7 @@ import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.Segment;
+import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentObjects;
 import io.ottla.storage.segment.SegmentSalvage;
 import io.ottla.storage.segment.SegmentSummary;
@@ -30,9 +31,8 @@ import java.util.Optional;
  *
  * <ul>
  *   <li>Neither operation accesses the bucket, or changes what a committed read returns.
- *   <li>A recalled segment never has the name of an earlier file, which a checkpoint may still
- *       reference. Segments that have been compacted are not offloaded, because their offsets once
- *       named other files.
+ *   <li>Both operations name the rewrite count of their segment, so that one that is applied late
+ *       cannot bring back records that have been erased since.
  * </ul>
  */
 public final class LogTiering {
@@ -46,11 +46,13 @@ public final class LogTiering {
    * The last batches of an offloaded segment. Immutable.
    *
    * @param baseOffset the segment's base offset
+   * @param rewrites its {@link SegmentSummary#compactions}
    * @param nextOffset the segment's end offset, exclusive
    * @param positionBytes the position of the first of these batches in the segment
    * @param batches at least one batch; those of aborted transactions have no records
    */
-  public record Recall(long baseOffset, long nextOffset, long positionBytes, ByteBuffer batches) {}
+  public record Recall(
+      long baseOffset, int rewrites, long nextOffset, long positionBytes, ByteBuffer batches) {}
 
   /** A part of a damaged segment, and the recall of what takes its place. Immutable. */
   public record SalvageStep(SegmentSalvage.Part part, Recall recall) {}
@@ -96,7 +98,7 @@ public final class LogTiering {
         continue;
       }
       for (Segment local : log.segmentsOnDisk()) {
-        if (!local.isRemote() && local.baseOffset() == remote.baseOffset()) {
+        if (!local.isRemote() && local.path().equals(remote.path())) {
           return Optional.of(describe(local));
         }
       }
@@ -112,14 +114,23 @@ public final class LogTiering {
     }
   }
 
+  /** Returns whether any of the offsets {@code [firstOffset, nextOffset)} is offloaded. */
+  public boolean hasOffloaded(long firstOffset, long nextOffset) {
+    SegmentList segments = log.currentSegments();
+    return segments
+        .subList(segments.floorIndex(firstOffset), segments.floorIndex(nextOffset - 1) + 1)
+        .stream()
+        .anyMatch(Segment::isRemote);
+  }
+
   /** Returns the size and the end of the offloaded segments. */
   public RemoteExtent extent() {
     return log.currentSegments().remoteExtent();
   }
 
   /**
-   * Returns the closed local segments that were never compacted, and contain neither deleted
-   * records nor open transactions, in offset order.
+   * Returns the closed local segments that contain neither deleted records nor open transactions,
+   * in offset order.
    */
   public List<SegmentSummary> offloadableSegments() {
     List<Segment> segments = log.currentSegments();
@@ -131,7 +142,6 @@ public final class LogTiering {
 
   private boolean isOffloadable(Segment closed) {
     return !closed.isRemote()
-        && closed.summary().compactions() == 0
         && closed.baseOffset() >= log.startOffset()
         && closed.nextOffset() <= log.lastStableOffset();
   }
@@ -142,14 +152,16 @@ public final class LogTiering {
    * @return false, leaving the log unchanged, unless the segment is {@linkplain
    *     #offloadableSegments offloadable} and the object holds all of it
    */
-  public boolean offload(long baseOffset, RemoteSegment object) throws IOException {
+  public boolean offload(long baseOffset, int rewrites, RemoteSegment object) throws IOException {
     SegmentList segments = log.currentSegments();
     int index = segments.indexOfBaseOffset(baseOffset);
     if (index < 0 || index == segments.size() - 1) {
       return false;
     }
     Segment local = segments.get(index);
-    if (!isOffloadable(local) || local.summary().sizeBytes() != object.logBytes()) {
+    if (!isOffloadable(local)
+        || local.summary().compactions() != rewrites
+        || local.summary().sizeBytes() != object.logBytes()) {
       return false;
     }
     log.replace(index, index + 1, log.openRemote(local.summary(), local.nextOffset(), object));
@@ -157,21 +169,25 @@ public final class LogTiering {
   }
 
   /**
-   * Downloads the next part to recall from the first offloaded segment. Blocks.
+   * Downloads the next part to recall from the first offloaded segment that overlaps the offsets
+   * {@code [fromOffset, belowOffset)}. Blocks.
    *
-   * @param belowOffset only a segment that begins below this offset is considered
    * @param maxBytes the size limit, which a single batch may exceed
    * @return empty if there is no such segment
    */
-  public Optional<Recall> nextRecall(long belowOffset, int maxBytes) throws IOException {
+  public Optional<Recall> nextRecall(long fromOffset, long belowOffset, int maxBytes)
+      throws IOException {
     List<AbortIndex> abortIndexes = log.transactions().indexes();
     for (Segment segment : log.currentSegments()) {
-      if (segment.isRemote() && segment.baseOffset() < belowOffset) {
+      if (segment.isRemote()
+          && segment.baseOffset() < belowOffset
+          && segment.nextOffset() > fromOffset) {
         ByteBuffer tail = segment.readTail(log.startOffset(), maxBytes, log.batchVerifier());
         long positionBytes = segment.summary().sizeBytes() - tail.remaining();
         return Optional.of(
             new Recall(
                 segment.baseOffset(),
+                segment.summary().compactions(),
                 segment.nextOffset(),
                 positionBytes,
                 log.reader().stripAborted(tail, abortIndexes)));
@@ -198,7 +214,12 @@ public final class LogTiering {
         if (part.nextOffset() > log.startOffset()) {
           ByteBuffer batches = log.reader().stripAborted(salvage.read(part), abortIndexes);
           var recall =
-              new Recall(segment.baseOffset(), part.nextOffset(), part.positionBytes(), batches);
+              new Recall(
+                  segment.baseOffset(),
+                  segment.summary().compactions(),
+                  part.nextOffset(),
+                  part.positionBytes(),
+                  batches);
           apply.accept(new SalvageStep(part, recall));
         }
       }
@@ -221,7 +242,8 @@ public final class LogTiering {
       return false;
     }
     Segment remote = segments.get(index);
-    if (remote.baseOffset() != recall.baseOffset()) {
+    if (remote.baseOffset() != recall.baseOffset()
+        || remote.summary().compactions() != recall.rewrites()) {
       return false;
     }
     SegmentSummary summary = remote.summary();
@@ -248,8 +270,8 @@ public final class LogTiering {
 
   private Segment write(ByteBuffer batches, long firstOffset, SegmentSummary source)
       throws IOException {
-    // The part with the original base offset counts as compacted, which gives it a new name.
-    Segment segment = log.createSegment(firstOffset, firstOffset == source.baseOffset() ? 1 : 0);
+    Segment segment =
+        log.createSegment(firstOffset, SegmentNames.rewritesOfPart(source, firstOffset));
     try {
       for (RecordBatch batch : RecordBatches.iterate(batches.slice())) {
         segment.append(batch.bytes(), 0);

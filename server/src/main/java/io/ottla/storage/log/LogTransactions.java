@@ -186,7 +186,7 @@ public final class LogTransactions {
       return;
     }
 
-    // Compaction drops all aborted batches, so only the other segments can contain any.
+    // A rewrite drops all aborted records, so only the other segments can contain any.
     NavigableMap<Long, Segment> uncompacted = new TreeMap<>();
     for (Segment segment : segments) {
       if (segment.summary().compactions() == 0) {

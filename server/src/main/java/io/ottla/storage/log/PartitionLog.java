@@ -13,6 +13,7 @@ import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
 import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.Segment;
+import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -38,8 +39,8 @@ import java.util.Set;
  *
  * <ul>
  *   <li>The content of the {@code .log} files depends only on the calls to {@link #append}, {@link
- *       #advanceLogStartOffset}, {@link #compact}, {@link PrefixEraser}, {@link LogTiering}, {@link
- *       #rollIfNotEmpty} and {@link #updateConfig}. Replicas that make the same calls have
+ *       #advanceLogStartOffset}, {@link #compact}, {@link SegmentEraser}, {@link LogTiering},
+ *       {@link #rollIfNotEmpty} and {@link #updateConfig}. Replicas that make the same calls have
  *       identical files.
  *   <li>The last segment is the active segment. All others are closed and non-empty.
  *   <li>Each segment starts at the offset where the previous one ends.
@@ -65,7 +66,7 @@ public final class PartitionLog implements AutoCloseable {
   private final OpenFileCache openFiles;
   private final LogTransactions transactions;
   private final LogRepair repair;
-  private final PrefixEraser prefixEraser = new PrefixEraser(this);
+  private final SegmentEraser eraser = new SegmentEraser(this);
   private LogConfig config;
   private boolean failed;
 
@@ -245,7 +246,7 @@ public final class PartitionLog implements AutoCloseable {
       }
       segments = new SegmentList(current.subList(firstRetained, current.size()));
       transactions.removeUnusedIndexes(segments);
-      prefixEraser.onSegmentsRemoved();
+      eraser.release(current.subList(0, firstRetained));
     }
   }
 
@@ -274,6 +275,7 @@ public final class PartitionLog implements AutoCloseable {
     if (sources.stream().anyMatch(Segment::isRemote)) {
       return false;
     }
+    eraser.release(sources);
     failed = true;
     Optional<Segment> compacted = rewrite(sources, compaction);
     failed = false;
@@ -295,7 +297,7 @@ public final class PartitionLog implements AutoCloseable {
     synchronized (obsoleteSegments) {
       obsoleteSegments.addAll(current.subList(fromIndex, toIndex));
     }
-    prefixEraser.onSegmentsRemoved();
+    eraser.release(current.subList(fromIndex, toIndex));
   }
 
   /** Creates the file of an empty segment, without adding the segment to the log. */
@@ -313,7 +315,8 @@ public final class PartitionLog implements AutoCloseable {
   private Optional<Segment> rewrite(List<Segment> sources, Compaction compaction)
       throws IOException {
     SegmentSummary first = sources.getFirst().summary();
-    Segment target = createSegment(first.baseOffset(), first.compactions() + 1);
+    int rewrites = SegmentNames.rewritesAfter(sources.stream().map(Segment::summary).toList());
+    Segment target = createSegment(first.baseOffset(), rewrites);
     try {
       SegmentRewriter rewriter =
           new SegmentRewriter(target, compaction, repair, transactions.indexes());
@@ -410,9 +413,9 @@ public final class PartitionLog implements AutoCloseable {
     return repair;
   }
 
-  /** Returns the component that removes deleted records from the first segment. */
-  public PrefixEraser prefixEraser() {
-    return prefixEraser;
+  /** Returns the component that removes erased records from the files. */
+  public SegmentEraser eraser() {
+    return eraser;
   }
 
   /** Returns the component that offloads and recalls segments. */
@@ -554,7 +557,7 @@ public final class PartitionLog implements AutoCloseable {
     synchronized (deletionLock) {
       closed = true;
     }
-    prefixEraser.close();
+    eraser.close();
     for (AbortIndex index : transactions.indexesOnDisk()) {
       index.close();
     }

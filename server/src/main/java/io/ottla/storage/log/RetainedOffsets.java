@@ -5,11 +5,12 @@ import io.ottla.storage.record.GrowableBuffer;
 import io.ottla.storage.record.Varint;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
 /**
- * The offsets that a compaction retains, relative to a first offset. They are run-length encoded as
- * alternating runs of retained and removed offsets. All offsets after the last run are retained.
- * Immutable.
+ * The offsets that a compaction or an erasure retains, relative to a first offset. They are
+ * run-length encoded as alternating runs of retained and removed offsets. All offsets after the
+ * last run are retained. Immutable.
  *
  * <pre>{@code
  * pairs of: varint retainedCount | varint removedCount    zigzag; only the first may be 0
@@ -70,6 +71,15 @@ public final class RetainedOffsets {
     return runs.duplicate();
   }
 
+  /** Returns the removed offsets in ascending order, including those without a record. */
+  public LongStream removedOffsets(long firstOffset) {
+    Cursor cursor = cursor(firstOffset);
+    return LongStream.iterate(
+        cursor.nextRemoved(firstOffset),
+        offset -> offset != Long.MAX_VALUE,
+        offset -> cursor.nextRemoved(offset + 1));
+  }
+
   /** Returns a cursor whose first run starts at {@code firstOffset}. */
   Cursor cursor(long firstOffset) {
     return new Cursor(bytes(), firstOffset);
@@ -117,6 +127,11 @@ public final class RetainedOffsets {
     /** Returns whether all offsets in {@code [offset, nextOffset)} are retained. */
     boolean retainsAll(long offset, long nextOffset) {
       return isRetained(offset) && runEndOffset >= nextOffset;
+    }
+
+    /** Returns the first removed offset from this one on, or {@link Long#MAX_VALUE}. */
+    private long nextRemoved(long offset) {
+      return isRetained(offset) ? runEndOffset : offset;
     }
 
     private long readRunLength() {

@@ -70,48 +70,61 @@ final class SegmentRewriter {
   /** The log append time of the batch being built. */
   private long batchAppendTimeMs = RecordBatch.NO_LOG_APPEND_TIME;
 
+  /** The uncompressed size of the records that have been decoded. */
+  private long decodedBytes;
+
   SegmentRewriter(
       Segment target, Compaction compaction, LogRepair repair, List<AbortIndex> abortIndexes) {
-    this(target, compaction, repair, abortIndexes, repair.currentVerifier());
+    this(
+        target,
+        compaction.retained().cursor(compaction.firstBaseOffset()),
+        compaction.compression(),
+        repair,
+        abortIndexes,
+        repair.currentVerifier());
   }
 
   private SegmentRewriter(
       Segment target,
-      Compaction compaction,
+      RetainedOffsets.Cursor retained,
+      Compression compression,
       LogRepair repair,
       List<AbortIndex> abortIndexes,
       BatchVerifier verifier) {
     this.abortIndexes = abortIndexes;
     this.target = target;
     this.repair = repair;
-    this.retained = compaction.retained().cursor(compaction.firstBaseOffset());
-    this.builder = new RecordBatchBuilder(compaction.compression());
+    this.retained = retained;
+    this.builder = new RecordBatchBuilder(compression);
     this.epochs =
         Objects.requireNonNull(verifier.epochs(), "the log's verifier has no leader epochs");
     this.startOffset = verifier.startOffset();
-    this.batchBaseOffset = compaction.firstBaseOffset();
+    this.batchBaseOffset = target.nextOffset();
     this.batchEpoch = epochs.epochAt(Math.max(batchBaseOffset, startOffset));
   }
 
   /**
-   * Writes the records of a batch from the base offset of an empty target on. The output does not
-   * depend on the log start offset. It is uncompressed, so it does not depend on codec versions
-   * either.
+   * Writes the retained records of one batch, from the end of the target on. The output does not
+   * depend on the log start offset.
+   *
+   * @return the uncompressed size of the records that were decoded
    */
-  static void writeSuffix(
-      RecordBatch batch, Segment target, LogRepair repair, List<AbortIndex> abortIndexes)
+  static long rebuild(
+      RecordBatch batch,
+      boolean isAborted,
+      RetainedOffsets.Cursor retained,
+      Compression compression,
+      Segment target,
+      LogRepair repair)
       throws IOException {
-    long offset = target.baseOffset();
-    var compaction =
-        new Compaction(offset, batch.nextOffset(), Compression.NONE, RetainedOffsets.ALL);
+    long offset = target.nextOffset();
     var epochs = new LeaderEpochCache(List.of()).withAppend(batch.leaderEpoch(), offset);
     var rewriter =
         new SegmentRewriter(
-            target, compaction, repair, abortIndexes, new BatchVerifier(epochs, offset));
-    boolean isAborted =
-        LogTransactions.findAborted(abortIndexes, batch.bytes(), repair.source()).test(batch);
+            target, retained, compression, repair, List.of(), new BatchVerifier(epochs, offset));
     rewriter.rewriteBatch(batch, batch.leaderEpoch(), isAborted);
     rewriter.finishBatch(batch.nextOffset());
+    return rewriter.decodedBytes;
   }
 
   /**
@@ -177,6 +190,7 @@ final class SegmentRewriter {
       return;
     }
     while (records.next()) {
+      decodedBytes += records.recordBytes();
       if (records.offset() >= startOffset && retained.isRetained(records.offset())) {
         appendRecord(records.record(), batch.logAppendTimeMs());
       }

@@ -1,22 +1,25 @@
 package io.ottla.storage.segment;
 
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * Formats and parses segment file names. A name consists of a stem and a suffix. The stem is the
- * base offset, padded to 20 digits so that names sort by offset, followed by the compaction count
+ * base offset, padded to 20 digits so that names sort by offset, followed by the rewrite count
  * unless it is zero.
  *
  * <pre>{@code
- * 00000000000000001000.log        never compacted
- * 00000000000000001000.2.log      compacted twice
+ * 00000000000000001000.log        never rewritten
+ * 00000000000000001000.2.log      rewritten twice, by compaction, erasure or recall
  * }</pre>
  *
- * <p>A compacted segment has the same base offset as the first segment that it replaces. Their file
- * names must differ, because an older checkpoint still references the replaced files.
+ * <p>Invariant: a name identifies the content of a closed segment, on all replicas and in all
+ * checkpoints. For this, a segment has a higher count than all that it replaces, unless it is a
+ * part of one that was never rewritten. A segment whose count is not zero lies below the last
+ * stable offset, and has no aborted records.
  */
 public final class SegmentNames {
   public static final String LOG_SUFFIX = ".log";
@@ -40,6 +43,21 @@ public final class SegmentNames {
     String digits = Long.toString(baseOffset);
     String padded = "0".repeat(OFFSET_DIGITS - digits.length()) + digits;
     return compactions == 0 ? padded : padded + "." + compactions;
+  }
+
+  /** Returns the rewrite count of a segment that replaces the given ones. */
+  public static int rewritesAfter(List<SegmentSummary> sources) {
+    return 1 + sources.stream().mapToInt(SegmentSummary::compactions).max().orElseThrow();
+  }
+
+  /**
+   * Returns the rewrite count of a copy of a segment's records from an offset on. It stays zero if
+   * no segment can have had that base offset before.
+   */
+  public static int rewritesOfPart(SegmentSummary source, long firstOffset) {
+    return source.compactions() == 0 && firstOffset > source.baseOffset()
+        ? 0
+        : source.compactions() + 1;
   }
 
   public static String fileName(SegmentSummary segment, String suffix) {

@@ -3,8 +3,8 @@ package io.ottla.storage.segment;
 /**
  * A snapshot of a segment's metadata. Immutable.
  *
- * @param compactions the number of times that the segment has been compacted; part of its file
- *     names
+ * @param compactions the number of times that the segment has been rewritten; see {@link
+ *     SegmentNames}
  * @param sizeBytes the size of the {@code .log} file
  * @param lastAppendTimeMs the latest append time; undefined if the segment is empty. A compacted
  *     segment inherits the maximum of the segments that it replaces

@@ -76,7 +76,7 @@ class LargestMessagesTest {
     // A request has about 2,000 pools, and a response no more ranges than the group may lease.
     add(MessageShape.of(2000, 10).withBuffers(1), "lend_workers");
     add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
-    add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs");
+    add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs erasure_progress");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3), "webhook_attempts");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUES)), "find_jobs_of_keys");
     add(MessageShape.of(WebhookAttemptSummaries.MAX_KEYS, 1), "webhook_attempt_summaries");

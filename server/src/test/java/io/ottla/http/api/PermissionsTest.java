@@ -79,6 +79,9 @@ class PermissionsTest {
       GET /topic/none | o
       GET /topic/orders/volume | odrw
       GET /topic/orders/rejections | odrw
+      POST /topic/none/erasures {"keys":["k"]} | o
+      GET /topic/orders/erasures | o
+      GET /topic/orders/erasures/none | o
       PATCH /topic/none {"partitions":3} | o
       DELETE /topic/none/events?all=true | o
       DELETE /topic/none | o

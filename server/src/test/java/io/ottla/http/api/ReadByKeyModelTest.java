@@ -66,6 +66,7 @@ class ReadByKeyModelTest {
     ABORT_TRANSACTION,
     ADD_PARTITION,
     DELETE_OLDEST,
+    ERASE_KEY,
     AWAIT_INDEX,
     DAMAGE_INDEX,
     CRASH_AND_RESTART
@@ -141,6 +142,7 @@ class ReadByKeyModelTest {
           topic.setPartitions(partitions);
         }
         case DELETE_OLDEST -> deleteOldest();
+        case ERASE_KEY -> eraseKey();
         case AWAIT_INDEX -> awaitIndex();
         case DAMAGE_INDEX -> {
           awaitIndex();
@@ -216,6 +218,16 @@ class ReadByKeyModelTest {
         long before = 1 + random.nextLong(endOffset);
         server.api().delete("/topic/t/events?partition=" + partition + "&before=" + before).ok(200);
       }
+    }
+
+    private void eraseKey() {
+      String key = randomKey();
+      var erasable = new ErasableTopic(server.api());
+      JsonNode started =
+          erasable.send("POST", "/topic/t/erasures", "{'keys':['" + key + "']}").ok(202);
+      erasable.awaitErasure(started.required("id").asString());
+      assertThat(scan(key)).isEmpty();
+      assertThat(topic.values("key=" + key)).isEmpty();
     }
 
     private void awaitIndex() {

@@ -155,6 +155,9 @@ final class RouteSamples {
       POST /topic {"name":"mine","configs":{"retention.ms":"1000"}}
       PATCH /topic/none {"configs":{"retention.ms":"1000"}}
       DELETE /group/none
+      POST /topic/none/erasures {"keys":["k"],"keys_base64":["aw=="]}
+      GET /topic/mine/erasures
+      GET /topic/mine/erasures/none
       DELETE /topic/none
       DELETE /topic/none/events?all=true
       DELETE /producer?owner=token:none

@@ -82,6 +82,8 @@ class AuditedOperationsTest {
       POST /topic?name=jobs&partitions=1
         changed topic.create c1/jobs partitions=1 retention_hours=168
       POST /events {'topic':'jobs','key':'s3cr3t','value':'s3cr3t'}
+      POST /topic/jobs/erasures {'keys':['s3cr3t-absent']}
+        changed topic.erase c1/jobs keys=1 cancelled_jobs=0 remaining_jobs=0 id=*
       POST /queue?name=q&order=key {'topics':['jobs']}
         changed queue.create c1/q topics=[jobs] from=earliest owner=token:root * order=key *
       PATCH /queue/q?paused=true&owner=token:thief
@@ -230,6 +232,7 @@ class AuditedOperationsTest {
       GET /backup/{name}/leases,
       GET /cluster, GET /cluster/{name}, GET /cluster/{name}/check,
       GET /topic, GET /topic/{name}, GET /topic/{name}/volume, GET /topic/{name}/rejections,
+      GET /topic/{name}/erasures, GET /topic/{name}/erasures/{id},
       POST /events, GET /events, GET /search, POST /producer, GET /producer, POST /transaction, GET /transaction,
       POST /consumer, GET /consumer, GET /consumer/{id}, DELETE /consumer/{id},
       POST /consumer/{id}/heartbeat, POST /consumer/{id}/seek, GET /offset, GET /group, GET /group/{name},

@@ -80,6 +80,9 @@ class ForeignObjectsTest {
       GET /topic/victim-topic
       GET /topic/victim-topic/volume
       GET /topic/victim-topic/rejections
+      POST /topic/victim-topic/erasures {'keys':['k'],'force':true}
+      GET /topic/victim-topic/erasures
+      GET /topic/victim-topic/erasures/none
       GET /search?topic=victim-topic
       PATCH /topic/victim-topic {'partitions':3}
       DELETE /topic/victim-topic/events?all=true

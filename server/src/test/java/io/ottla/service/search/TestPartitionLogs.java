@@ -122,6 +122,11 @@ public final class TestPartitionLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
+  public long erasureCount(UUID topicId, int partition) {
+    return 0;
+  }
+
+  @Override
   public long compactableBelow(UUID topicId, int partition) {
     return 0;
   }

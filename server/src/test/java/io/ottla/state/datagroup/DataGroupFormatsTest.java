@@ -69,6 +69,7 @@ import io.ottla.state.webhook.LoggedAttempt;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.LogTiering;
 import io.ottla.storage.log.RetainedOffsets;
+import io.ottla.storage.log.SegmentErasure;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.Delay;
@@ -270,9 +271,9 @@ class DataGroupFormatsTest {
         new Append(ORDERS, 0, second, Optional.empty()),
         new DataCommand.RollSegment(ORDERS, 0, 0),
         new DataCommand.OffloadSegment(
-            ORDERS, 0, 0, new RemoteSegment("segment/key", logBytes + 20, "0123abcd", logBytes)),
+            ORDERS, 0, 0, 0, new RemoteSegment("segment/key", logBytes + 20, "0123abcd", logBytes)),
         new DataCommand.RecallBatches(
-            ORDERS, 0, new LogTiering.Recall(0, 2, first.remaining(), recalled)));
+            ORDERS, 0, new LogTiering.Recall(0, 0, 2, first.remaining(), recalled)));
   }
 
   private static List<DataCommand> commandsWithAttempts() {
@@ -287,17 +288,23 @@ class DataGroupFormatsTest {
   }
 
   private static List<DataCommand> commandsWithErasure() {
+    var retained = new RetainedOffsets.Builder(1);
+    retained.remove(2);
+    var erasure = new SegmentErasure(1, 3, 1, retained.build());
     return List.of(
         new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
         new Append(
             ORDERS,
             0,
-            KafkaBatches.batch(8, 0, 0, "deleted", "retained"),
+            KafkaBatches.batch(8, 0, 0, "deleted", "retained", "erased"),
             Optional.of(new DedupToken.OfBatch())),
         new DataCommand.AdvanceLogStartOffset(ORDERS, 0, 1),
         new DataCommand.RollSegment(ORDERS, 0, 0),
-        new DataCommand.PrepareErasure(ORDERS, 0, 1),
-        new DataCommand.ErasePrefix(ORDERS, 0, 1, Compression.GZIP),
+        new DataCommand.PrepareErasure(ORDERS, 0, erasure),
+        new DataCommand.ContinueErasure(ORDERS, 0),
+        new DataCommand.EraseRecords(ORDERS, 0, erasure, Map.of(ORDERS, new ErasureProgress(3, 1))),
+        new DataCommand.AdvanceErasures(ORDERS, 0, Map.of(ORDERS, new ErasureProgress(2, 0))),
+        new DataCommand.ForgetErasures(List.of(new UUID(1, 2))),
         new DataCommand.Padding(3),
         new DataCommand.CompleteCompaction(ORDERS, 0, new CompactionHistory.Pass(2, 7_000), 1));
   }

@@ -151,6 +151,7 @@ final class DataGroupModel {
             case DataCommand.OfTransaction _,
                 DataCommand.SplitGroup _,
                 DataCommand.DigestState _,
+                DataCommand.ForgetErasures _,
                 DataCommand.SetLimits _,
                 DataCommand.DropSplitCheckpoints _ ->
                 throw new IllegalArgumentException("transactions and splits are not modeled");

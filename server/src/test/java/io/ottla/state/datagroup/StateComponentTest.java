@@ -73,7 +73,7 @@ class StateComponentTest {
   private static Scope scope(Tag tag) {
     return switch (tag) {
       case GROUPS -> Scope.DATA_GROUP;
-      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES, WEBHOOK_ATTEMPTS ->
+      case QUEUES, PARTITION_COUNT_FENCES, COMPACTION_HISTORIES, WEBHOOK_ATTEMPTS, ERASURES ->
           Scope.PARTITION;
       case TRANSACTIONS, LIMITS, RECEIPTS, APPEND_FENCES -> Scope.INHERITED;
     };
@@ -96,6 +96,10 @@ class StateComponentTest {
                       TOPIC, partition, new CompactionHistory.Pass(1, 7), 0),
                   new DataCommand.CompleteCompaction(
                       TOPIC, partition, new CompactionHistory.Pass(2, 9), 0));
+          case ERASURES ->
+              List.of(
+                  new DataCommand.AdvanceErasures(
+                      TOPIC, partition, Map.of(TOPIC, new ErasureProgress(1, 0))));
           case RECEIPTS ->
               List.of(
                   DataCommand.OfTransaction.of(
@@ -132,6 +136,8 @@ class StateComponentTest {
           histories.get(new PartitionId(TOPIC, partition)).compactedAtMs(0).orElse(0) == 7;
       case DataGroupAttempts attempts ->
           attempts.table().query(List.of(queueKey(partition)), AttemptQuery.LATEST).total() > 0;
+      case DataGroupErasures erasures ->
+          erasures.progress(new PartitionId(TOPIC, partition), TOPIC).nextOffset() == 1;
       case DataGroupLimits limits -> limits.get().byKind().containsKey(limitedKind(partition));
       case DataGroupQueues queues -> queues.table().keys().contains(queueKey(partition));
       case DataGroupTransactions transactions ->
@@ -169,7 +175,13 @@ class StateComponentTest {
 
   @ParameterizedTest
   @EnumSource(
-      names = {"LIMITS", "PARTITION_COUNT_FENCES", "COMPACTION_HISTORIES", "APPEND_FENCES"},
+      names = {
+        "LIMITS",
+        "PARTITION_COUNT_FENCES",
+        "COMPACTION_HISTORIES",
+        "APPEND_FENCES",
+        "ERASURES"
+      },
       mode = EnumSource.Mode.EXCLUDE)
   void checkpointRestoresStateAndHeapUsage(Tag tag) throws IOException {
     assertThat(usage(component(replica, tag))).isZero();

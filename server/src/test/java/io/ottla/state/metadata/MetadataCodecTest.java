@@ -9,6 +9,7 @@ import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.schema.SchemaChange;
 import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.KeyDigests;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -58,6 +59,17 @@ class MetadataCodecTest {
     commands.add(
         MetadataCommand.ChangeSchemas.basedOn(
             ClusterView.empty(), new SchemaChange.DeleteVersions("s", List.of(1), true)));
+    commands.addAll(
+        List.of(
+            new MetadataCommand.StartErasure(
+                new UUID(1, 2),
+                TOPIC.id(),
+                KeyDigests.of(TOPIC.id(), List.of(new byte[] {1})),
+                List.of(3L),
+                4),
+            new MetadataCommand.CompleteErasure(new UUID(1, 2), 5),
+            new MetadataCommand.ExpireErasures(6),
+            new MetadataCommand.PutErasures(List.of())));
     return commands;
   }
 

@@ -170,6 +170,10 @@ class MetadataStateMachineRandomTest {
             MetadataCommand.SplitCells _,
             MetadataCommand.SetLimits _,
             MetadataCommand.PutTopics _,
+            MetadataCommand.StartErasure _,
+            MetadataCommand.CompleteErasure _,
+            MetadataCommand.ExpireErasures _,
+            MetadataCommand.PutErasures _,
             MetadataCommand.MarkRecovery _,
             MetadataCommand.ReplaceQueue _,
             MetadataCommand.ReplaceIncomingWebhook _,
@@ -196,11 +200,7 @@ class MetadataStateMachineRandomTest {
           yield new MetadataResult.ProducerRegistered(
               new Producer(id, register.name(), ClockReading.of(nowMs), Owner.ANONYMOUS));
         }
-        case MetadataCommand.AllocateProducerIds allocate -> {
-          long firstId = identity.number() * 4294967296L + producerCounter + 1;
-          producerCounter += allocate.count();
-          yield new MetadataResult.ProducerIdsAllocated(firstId);
-        }
+        case MetadataCommand.AllocateProducerIds allocate -> allocateProducerIds(allocate.count());
         case MetadataCommand.BeginRestore begin -> {
           restoring = begin.topics();
           restoreHistory.add(restoring);
@@ -214,6 +214,12 @@ class MetadataStateMachineRandomTest {
           yield new MetadataResult.IdsSkipped();
         }
       };
+    }
+
+    private MetadataResult allocateProducerIds(int count) {
+      long firstId = identity.number() * 4294967296L + producerCounter + 1;
+      producerCounter += count;
+      return new MetadataResult.ProducerIdsAllocated(firstId);
     }
 
     private MetadataResult registerConsumer(MetadataCommand.RegisterConsumer register, long nowMs) {

@@ -165,7 +165,10 @@ class CompactionTest {
       assertThat(readBatches(log).getFirst().recordCount()).isEqualTo(11);
 
       log.advanceLogStartOffset(1);
-      assertThat(log.prefixEraser().erase(1, Compression.NONE)).isFalse();
+      log.eraser().start(Logs.prefixErasure(log, 1));
+      log.eraser().advance(1);
+      assertThat(log.eraser().takeFailure()).isPresent();
+      assertThat(log.eraser().hasCopy()).isFalse();
       assertThat(log.timestamps().findMaxTimestamp().orElseThrow().offset()).isEqualTo(1);
     }
   }

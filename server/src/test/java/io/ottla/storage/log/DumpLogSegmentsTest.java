@@ -56,6 +56,32 @@ class DumpLogSegmentsTest {
   }
 
   @Test
+  void batchesAreValidAfterErasures() throws Exception {
+    Path erased = tempDir.resolve("erased-0");
+    Random random = new Random(12);
+    RandomRecords records = new RandomRecords(random);
+    try (PartitionLog log =
+        PartitionLog.create(new SystemDisk(), erased, CONFIG, new OpenFileCache(4))) {
+      for (Compression compression : COMPRESSIONS) {
+        for (int count : List.of(1, 1, 1, 30, 30)) {
+          log.append(RandomRecords.buildBatch(compression, records.generate(count)), 0, 0);
+        }
+        log.rollIfNotEmpty();
+        assertThat(log.eraser().erase(Logs.randomErasure(log, random))).isTrue();
+      }
+      log.capture().flush();
+      Logs.deleteObsoleteFiles(log.capture());
+    }
+
+    String output = KafkaLogTool.dump(erased, List.of(".log"), "--deep-iteration");
+
+    assertThat(output).contains("isvalid: true");
+    assertThat(KafkaLogTool.errorLines(output))
+        .as("only offsets are missing")
+        .allMatch(line -> line.contains(" is followed by "));
+  }
+
+  @Test
   void indexEntriesMatchTheirBatches() throws Exception {
     String output = KafkaLogTool.dump(directory, List.of(".index", ".timeindex"));
 

@@ -100,12 +100,12 @@ class LogTieringTest {
     }
 
     while (leader.tiering().extent().sizeBytes() > 0) {
-      var recall = leader.tiering().nextRecall(Long.MAX_VALUE, 300).orElseThrow();
+      var recall = leader.tiering().nextRecall(0, Long.MAX_VALUE, 300).orElseThrow();
       assertThat(leader.tiering().recall(recall)).isTrue();
       assertThat(follower.tiering().recall(recall)).isTrue();
     }
     for (PartitionLog log : List.of(leader, follower)) {
-      log.prefixEraser().erase(log.startOffset(), Compression.NONE);
+      Logs.erasePrefix(log, log.startOffset());
       Logs.deleteObsoleteFiles(log.capture());
       assertThat(readCommitted(log)).isEqualTo(committed);
       log.close();
@@ -135,31 +135,56 @@ class LogTieringTest {
   }
 
   private Step randomStep(PartitionLog leader, Random random) throws IOException {
-    int choice = random.nextInt(16);
+    int choice = random.nextInt(18);
     List<SegmentSummary> offloadable = leader.tiering().offloadableSegments();
     if (choice < 3 && !offloadable.isEmpty()) {
       SegmentSummary segment = offloadable.get(random.nextInt(offloadable.size()));
       RemoteSegment object = upload(leader, segment);
-      return log -> log.tiering().offload(segment.baseOffset(), object);
+      return log -> log.tiering().offload(segment.baseOffset(), segment.compactions(), object);
     }
     if (choice < 5 && leader.tiering().extent().sizeBytes() > 0) {
-      var recall = leader.tiering().nextRecall(Long.MAX_VALUE, random.nextInt(500)).orElseThrow();
+      var recall =
+          leader.tiering().nextRecall(0, Long.MAX_VALUE, random.nextInt(500)).orElseThrow();
       return log -> log.tiering().recall(recall);
     }
     long startOffset = leader.startOffset();
     int count = 1 + random.nextInt(4);
     boolean commits = random.nextInt(4) > 0;
     int newEpochs = random.nextInt(10) == 0 ? 1 : 0;
+    SegmentErasure erasure = Logs.randomErasure(leader, random);
     return switch (choice) {
       case 5 ->
           log -> log.advanceLogStartOffset(Math.min(log.endOffset(), startOffset + 3L * count));
-      case 6 -> log -> log.prefixEraser().prepare(startOffset, 100);
-      case 7 -> log -> log.prefixEraser().erase(startOffset, Compression.NONE);
+      case 6 ->
+          log -> {
+            log.eraser().start(erasure);
+            log.eraser().advance(100);
+          };
+      case 7 -> log -> Logs.erasePrefix(log, startOffset);
+      case 8, 9 -> log -> Logs.erase(log, erasure, committed);
       default ->
           log ->
               appendTransaction(
                   log, count, Math.max(0, log.latestEpoch()) + newEpochs, commits, committed);
     };
+  }
+
+  @Test
+  void lateRecallOrOffloadDoesNotUndoAnErasure() throws IOException {
+    try (PartitionLog log = offloadedLog()) {
+      RemoteSegment original = log.tiering().offloadedSegments().getFirst().object();
+      var recall = log.tiering().nextRecall(0, 1, 1 << 20).orElseThrow();
+      log.tiering().recall(recall);
+      assertThat(log.tiering().offload(0, 0, original)).as("same size, other count").isFalse();
+      Logs.erase(log, Logs.randomErasure(log, new Random(Seeds.current())), committed);
+      SegmentSummary rewritten = log.segments().getFirst();
+
+      assertThat(log.tiering().offload(0, rewritten.compactions(), upload(log, rewritten)))
+          .isTrue();
+      assertThat(log.tiering().recall(recall)).isFalse();
+
+      assertThat(readCommitted(log)).isEqualTo(committed).hasSizeLessThan(400);
+    }
   }
 
   @Test
@@ -176,7 +201,7 @@ class LogTieringTest {
   @Test
   void lookupsUseTheIndexesOfAShortenedSegment() throws IOException {
     try (PartitionLog log = offloadedLog()) {
-      log.tiering().recall(log.tiering().nextRecall(1, 5000).orElseThrow());
+      log.tiering().recall(log.tiering().nextRecall(0, 1, 5000).orElseThrow());
 
       for (long offset = 0; offset < log.endOffset(); offset += 7) {
         assertThat(log.timestamps().offsetForTimestamp(1000 + offset)).hasValue(offset);
@@ -243,17 +268,17 @@ class LogTieringTest {
     try (PartitionLog log = create(CONFIG)) {
       appendTransaction(log, 1, 0, true, committed);
       RemoteSegment prefix = upload(log, log.segments().getFirst());
-      assertThat(log.tiering().offload(0, prefix)).isFalse();
+      assertThat(log.tiering().offload(0, 0, prefix)).isFalse();
 
       log.transactions().begin(9, log.endOffset());
       appendTransaction(log, 1, 0, true, committed);
       log.rollIfNotEmpty();
       RemoteSegment whole = upload(log, log.segments().getFirst());
-      assertThat(log.tiering().offload(0, whole)).isFalse();
+      assertThat(log.tiering().offload(0, 0, whole)).isFalse();
 
       log.endTransaction(9, true);
-      assertThat(log.tiering().offload(0, prefix)).isFalse();
-      assertThat(log.tiering().offload(0, whole)).isTrue();
+      assertThat(log.tiering().offload(0, 0, prefix)).isFalse();
+      assertThat(log.tiering().offload(0, 0, whole)).isTrue();
     }
   }
 
@@ -272,7 +297,7 @@ class LogTieringTest {
       committed.put(offset, valueAt(offset));
     }
     log.rollIfNotEmpty();
-    assertThat(log.tiering().offload(0, upload(log, log.segments().getFirst()))).isTrue();
+    assertThat(log.tiering().offload(0, 0, upload(log, log.segments().getFirst()))).isTrue();
     Logs.deleteObsoleteFiles(log.capture());
     return log;
   }

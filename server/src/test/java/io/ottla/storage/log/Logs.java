@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
 
@@ -117,6 +118,49 @@ public final class Logs {
   public static void deleteObsoleteFiles(LogCapture capture) throws IOException {
     if (capture.obsoleteFiles().isPresent()) {
       capture.obsoleteFiles().get().delete();
+    }
+  }
+
+  /** Returns the erasure of the records below an offset in the first segment, which it closes. */
+  static SegmentErasure prefixErasure(PartitionLog log, long offset) throws IOException {
+    if (log.segments().getFirst().baseOffset() >= offset) {
+      return SegmentErasure.NONE;
+    }
+    if (log.segments().size() == 1) {
+      log.rollIfNotEmpty();
+    }
+    List<SegmentSummary> segments = log.segments();
+    return SegmentErasure.ofPrefix(segments.getFirst(), offset, segments.get(1).baseOffset());
+  }
+
+  static boolean erasePrefix(PartitionLog log, long offset) throws IOException {
+    return log.eraser().erase(prefixErasure(log, offset));
+  }
+
+  /** Returns the erasure of random records in up to three closed segments, if there are any. */
+  static SegmentErasure randomErasure(PartitionLog log, Random random) {
+    List<SegmentSummary> segments = log.segments();
+    if (segments.size() == 1) {
+      return SegmentErasure.NONE;
+    }
+    int from = random.nextInt(segments.size() - 1);
+    int to = Math.min(segments.size() - 1, from + 1 + random.nextInt(3));
+    long firstOffset = Math.max(log.startOffset(), segments.get(from).baseOffset());
+    long nextOffset = segments.get(to).baseOffset();
+    var retained = new RetainedOffsets.Builder(firstOffset);
+    for (long offset = firstOffset; offset < nextOffset; offset++) {
+      if (random.nextInt(5) > 0 || !retained.remove(offset)) {
+        retained.retain(offset);
+      }
+    }
+    return SegmentErasure.of(segments.subList(from, to), firstOffset, nextOffset, retained.build());
+  }
+
+  /** Applies an erasure, and removes its records from a model of the log if it took effect. */
+  static void erase(PartitionLog log, SegmentErasure erasure, Map<Long, String> committed)
+      throws IOException {
+    if (log.eraser().erase(erasure)) {
+      erasure.retained().removedOffsets(erasure.firstOffset()).forEach(committed::remove);
     }
   }
 }

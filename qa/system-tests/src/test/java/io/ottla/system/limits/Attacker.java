@@ -134,10 +134,7 @@ final class Attacker implements AutoCloseable {
           new Attack(this::registerProducer, 512)
               .rejectedWith("too_many_producers")
               .freedBy(this::deleteProducers);
-      case CONSUMERS ->
-          new Attack(this::registerConsumer, 256)
-              .rejectedWith("too_many_consumers")
-              .freedBy(this::deleteConsumers);
+      case CONSUMERS -> attackOnConsumers();
       case QUEUES ->
           new Attack(this::createQueue, 32)
               .rejectedWith("too_many_queues")
@@ -148,6 +145,7 @@ final class Attacker implements AutoCloseable {
               .freedBy(() -> delete(queuePath(0) + "?force=true"));
       case INCOMING_WEBHOOKS -> attackOnIncomingWebhooks();
       case SCHEMAS -> attackOnSchemas();
+      case ERASURES -> new Attack(this::eraseKeys, 4).rejectedWith("too_many_erasures");
       case HTTP_PRODUCER_STATE ->
           new Attack(this::publishWithSequence, 16)
               .rejectedWith("too_many_producers")
@@ -183,6 +181,12 @@ final class Attacker implements AutoCloseable {
           new Attack(_ -> fillSegments(), 1)
               .freedBy(() -> deleteEvents(SEGMENTED_TOPIC, SEGMENTED_PARTITIONS, 100));
     };
+  }
+
+  private Attack attackOnConsumers() {
+    return new Attack(this::registerConsumer, 256)
+        .rejectedWith("too_many_consumers")
+        .freedBy(this::deleteConsumers);
   }
 
   private Attack attackOnIncomingWebhooks() {
@@ -241,6 +245,16 @@ final class Attacker implements AutoCloseable {
     ArrayNode headers = request.putArray("keep_headers");
     IntStream.range(0, 20).forEach(i -> headers.add(i + "x".repeat(98)));
     check(admin.post("/incoming-webhook", request));
+  }
+
+  /** Each step has enough keys to reach the limit soon, and none that any event has. */
+  private void eraseKeys(int number) throws Exception {
+    ObjectNode request = Api.object().put("force", true);
+    var keys = request.putArray("keys");
+    for (int key = 0; key < 2000; key++) {
+      keys.add("absent-" + number + "-" + key);
+    }
+    check(admin.post("/topic/" + NARROW_TOPIC + "/erasures", request));
   }
 
   /** The schemas are small and of equal size, so that their overhead dominates. */

@@ -12,7 +12,10 @@ import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /** A parsed OpenAPI 3.1 description. Immutable. */
 public final class ApiDescription {
-  /** The ids of the operations whose examples fail on a single server without a bucket. */
+  /**
+   * The ids of the operations whose examples fail on a single server without a bucket, or need an
+   * id that the server generates.
+   */
   public static final Set<String> NEED_BUCKET_OR_NODES =
       Set.of(
           "initializeBucket",
@@ -22,6 +25,7 @@ public final class ApiDescription {
           "backUpCluster",
           "restoreBackup",
           "getRestore",
+          "getErasure",
           "deleteBackup",
           "getBackupProgress",
           "replaceNode",

@@ -20,7 +20,7 @@ import tools.jackson.databind.SerializationFeature;
  *
  * <pre>{@code
  * {
- *   "version" : 10,         see FormatVersion
+ *   "version" : 11,         see FormatVersion
  *   …                       the record's fields
  *   "crc32c" : "0a1b2c3d"   always last: CRC-32C of all bytes before the preceding comma
  * }

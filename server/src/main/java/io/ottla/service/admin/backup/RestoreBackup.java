@@ -402,6 +402,11 @@ public final class RestoreBackup {
     Optional<ErrorCode> failure = Optional.empty();
     try (ReplayedCluster backup = replay(point, selector, request, progress)) {
       TopicHistory history = TopicHistory.of(deployment, point);
+      backup.repeatErasures(
+          RestorePlan.select(backup.view(), request),
+          request.newName(),
+          history.latestErasures(point),
+          progress);
       if (progress.record().isDryRun()) {
         return previewTopics(backup, request, history);
       }

@@ -24,7 +24,8 @@ final class RestoreReport {
       Instant time,
       @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Instant> undoAt,
       OptionalLong lostEvents,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost) {}
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<EventRange> lost,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) int repeatedErasures) {}
 
   private record TopicsJson(
       String cluster,
@@ -39,7 +40,8 @@ final class RestoreReport {
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> continuedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replayedQueues,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long scheduledEvents) {}
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long scheduledEvents,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) int repeatedErasures) {}
 
   /**
    * The number of lost events is unknown. A cluster acknowledges events until the moment that it is
@@ -53,7 +55,8 @@ final class RestoreReport {
             point.time(),
             undoAt,
             OptionalLong.empty(),
-            point.lost()));
+            point.lost(),
+            point.repeatedErasures()));
   }
 
   static String ofTopics(RestoreBackup.RestoreRequest request, RestoreBackup.RestoreResult result) {
@@ -71,6 +74,7 @@ final class RestoreReport {
             request.replaysQueues() ? List.of() : result.otherQueues(),
             request.replaysQueues() ? result.otherQueues() : List.of(),
             result.missingQueues(),
-            result.scheduledEvents()));
+            result.scheduledEvents(),
+            result.source().repeatedErasures()));
   }
 }

@@ -64,6 +64,11 @@ final class TopicHistory {
     return local;
   }
 
+  /** Returns the metadata that knows the most erasures by key of a backup's cluster. */
+  ClusterView latestErasures(SelectedBackup backup) throws IOException {
+    return local.isPresent() ? local.get().view() : backup.readLatestErasures().view();
+  }
+
   /** Compares a restored topic with what its original has had last. Blocks to query the leaders. */
   Comparison compare(ReplayedCluster backup, RestorePlan.TopicCopy copy, QueueRestorer queues)
       throws IOException {

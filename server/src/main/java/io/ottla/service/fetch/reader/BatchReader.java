@@ -31,9 +31,10 @@ import java.util.concurrent.CompletableFuture;
  * Reads and decodes records for responses, using two caches. Thread-safe.
  *
  * <p>A batch near the end of its partition is read and decoded once, and shared by all readers that
- * tail the partition. This is safe because committed batches change only through compaction.
- * Batches eligible for compaction bypass this cache, since a reader could otherwise see the value
- * of a key whose tombstone has already been removed.
+ * tail the partition. This is safe because committed batches change only through compaction, and
+ * through erasure, which changes the keys of both caches. Batches eligible for compaction bypass
+ * this cache, since a reader could otherwise see the value of a key whose tombstone has already
+ * been removed.
  *
  * <p>A partially consumed batch is kept for the reader that resumes in it. Other older batches have
  * few readers and are not cached.
@@ -85,10 +86,13 @@ public final class BatchReader {
   /**
    * The partition and offset at which a read of a cached batch starts. It includes the cluster's
    * history, because a restored or recovered one has other events at some offsets.
+   *
+   * @param erasureCount see {@link PartitionReader#erasureCount}
    */
-  private record CacheKey(UUID historyId, UUID topicId, int partition, long offset) {
+  private record CacheKey(
+      UUID historyId, UUID topicId, int partition, long erasureCount, long offset) {
     CacheKey withOffset(long otherOffset) {
-      return new CacheKey(historyId, topicId, partition, otherOffset);
+      return new CacheKey(historyId, topicId, partition, erasureCount, otherOffset);
     }
   }
 
@@ -218,8 +222,10 @@ public final class BatchReader {
     if (!offsets.isValidPosition(offset)) {
       return new RecordRead.OutOfRange(offsets);
     }
-    ReadProgress progress =
-        new ReadProgress(new CacheKey(historyId, topicId, partition, offset), offsets, collector);
+    var start =
+        new CacheKey(
+            historyId, topicId, partition, reader.erasureCount(topicId, partition), offset);
+    ReadProgress progress = new ReadProgress(start, offsets, collector);
     if (offset >= offsets.lastStableOffset()) {
       return progress.toResult();
     }
@@ -325,7 +331,13 @@ public final class BatchReader {
     Optional<DecodedBatch> cached =
         offset < reader.compactableBelow(id.topicId(), id.partition())
             ? Optional.empty()
-            : cachedBatch(new CacheKey(historyId, id.topicId(), id.partition(), offset));
+            : cachedBatch(
+                new CacheKey(
+                    historyId,
+                    id.topicId(),
+                    id.partition(),
+                    reader.erasureCount(id.topicId(), id.partition()),
+                    offset));
     return cached.isPresent()
         ? cached.map(batch -> CandidateRecords.of(batch, scan.keys()))
         : CandidateRecords.read(reader, id, range, scan.keys());

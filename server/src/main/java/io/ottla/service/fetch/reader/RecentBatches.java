@@ -58,7 +58,7 @@ public final class RecentBatches {
   }
 
   /** A restored or recovered cluster has the same partitions, but other events at some offsets. */
-  private record CacheKey(UUID historyId, PartitionId partition) {}
+  private record CacheKey(UUID historyId, long lastErasureMs, PartitionId partition) {}
 
   /** Consecutive batches that cover the offsets {@code [baseOffset, nextOffset)}. */
   private record Read(
@@ -73,6 +73,8 @@ public final class RecentBatches {
    * Returns the batch that contains an offset, or the next batch if the offset is in a gap. May
    * block as {@link DecompressionBusyException#retry} does.
    *
+   * @param lastErasureMs when an erasure by key was last completed; batches that were cached with
+   *     another time are not used
    * @param isScattered whether the caller is likely to return to earlier batches, as the workers of
    *     a queue that is ordered by key do
    * @param target provides the buffer, of 32 KiB or one batch, unless the batch is cached
@@ -82,12 +84,13 @@ public final class RecentBatches {
   public @Nullable DecodedBatch batchAt(
       Source source,
       UUID historyId,
+      long lastErasureMs,
       PartitionId id,
       long offset,
       boolean isScattered,
       ReadTarget target)
       throws IOException {
-    var key = new CacheKey(historyId, id);
+    var key = new CacheKey(historyId, lastErasureMs, id);
     for (Read read : cache.asMap().getOrDefault(key, List.of())) {
       if (read.baseOffset() <= offset && offset < read.nextOffset()) {
         for (DecodedBatch batch : read.batches()) {

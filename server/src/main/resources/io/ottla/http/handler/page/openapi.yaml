@@ -1113,6 +1113,141 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /topic/{name}/erasures:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the topic
+        schema: {$ref: '#/components/schemas/TopicName'}
+        example: liked
+    post:
+      operationId: eraseKeys
+      tags: [Topics]
+      x-stability: experimental
+      x-selectors: [keys, keys_base64]
+      summary: Start to erase the events of some keys
+      description: |
+        Requires the operator role. Erases every event with one of the keys that was acknowledged before the request, in all partitions. Later
+        events with those keys are ordinary events. Other events keep their offsets and uids. Responds once the erasure is durable;
+        `GET /topic/{name}/erasures/{id}` shows when it is completed. It cannot be cancelled or undone. A retry starts a second erasure.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              description: Has from 1 to 10,000 keys in its two lists together. They are compared with the stored bytes of each event's key.
+              properties:
+                cluster: {type: string, description: 'Default: the cluster that has the topic'}
+                keys: {description: Keys that are stored as UTF-8 text, type: [array, 'null'], maxItems: 10000, items: {type: string, minLength: 1}}
+                keys_base64:
+                  description: 'Binary keys, and keys with a schema, in Base64 as a read with `raw=true` returns them'
+                  type: [array, 'null']
+                  maxItems: 10000
+                  items: {type: string, minLength: 1}
+                force: {description: 'Whether to cancel the unfinished jobs and dead letters of the keys. Default: `false`.', type: boolean}
+            example: {keys: [user-4711]}
+      responses:
+        '202':
+          description: The erasure has started
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Erasure'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409':
+          description: '`data_loss_not_allowed`: the keys have unfinished jobs or dead letters, and `force` is not set. Nothing was erased.'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [data_loss_not_allowed]
+        '429':
+          description: '`too_many_erasures`'
+          headers:
+            Retry-After: {$ref: '#/components/headers/Retry-After'}
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [too_many_erasures]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    get:
+      operationId: listErasures
+      tags: [Topics]
+      x-stability: experimental
+      summary: List the erasures of a topic
+      description: |
+        Requires the operator role. Includes those of earlier topics with the same name. A completed erasure is listed for three days, and for as
+        long as the cluster has an earlier restore point.
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
+      responses:
+        '200':
+          description: The erasures, newest first
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [erasures, next_cursor]
+                properties:
+                  erasures: {type: array, items: {$ref: '#/components/schemas/Erasure'}}
+                  next_cursor: {$ref: '#/components/schemas/NextCursor'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/TopicNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /topic/{name}/erasures/{id}:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the topic
+        schema: {$ref: '#/components/schemas/TopicName'}
+        example: liked
+      - name: id
+        in: path
+        required: true
+        description: The id of the erasure
+        schema: {type: string}
+    get:
+      operationId: getErasure
+      tags: [Topics]
+      x-stability: experimental
+      summary: Get the status of an erasure
+      description: Requires the operator role.
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+      responses:
+        '200':
+          description: The erasure
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Erasure'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`erasure_not_found`, `topic_not_found` or `cluster_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [cluster_not_found, erasure_not_found, topic_not_found]
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /topic/{name}/volume:
     parameters:
       - name: name
@@ -5860,6 +5995,7 @@ components:
             lost_jobs: {type: [integer, 'null'], format: int64, description: 'For topics: an upper bound on the unfinished jobs and dead letters that do not return to their queues, or null if it is unknown'}
             topics: {type: array, items: {type: string}}
             lost: {$ref: '#/components/schemas/LostEvents'}
+            repeated_erasures: {type: integer, description: 'The number of erasures by key that the restore repeats, because its restore point has their events. Absent if there are none.'}
             groups: {type: integer, description: The number of consumer groups whose committed offsets were restored}
             restored_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: the queues and webhooks whose progress was restored'}
             continued_queues: {type: array, items: {type: string}, description: 'With `queues=continue`: those for which the restore point has no progress. They deliver only the restored events that are not due yet.'}
@@ -5892,6 +6028,36 @@ components:
             detail: {type: string}
             retriable: {type: boolean}
             field: {type: string}
+    Erasure:
+      type: object
+      additionalProperties: false
+      required: [id, topic, state, requested_at, completed_at, key_count, erased_events, cancelled_jobs, remaining_offsets, waiting]
+      properties:
+        id: {type: string}
+        topic: {$ref: '#/components/schemas/TopicName'}
+        state:
+          description: 'Once it is `completed`, no read returns the events. It is `running` again while a restored cluster repeats it.'
+          type: string
+          x-extensible-enum: [running, completed]
+        requested_at: {type: string, format: date-time}
+        completed_at: {description: The erasure deadline counts from this time. Null while it is running, type: [string, 'null'], format: date-time}
+        key_count: {description: The number of distinct keys, type: integer}
+        erased_events: {description: 'The number of events that it has removed so far, without those of aborted transactions', type: integer, format: int64}
+        cancelled_jobs: {description: The number of unfinished jobs and dead letters that the request has cancelled, type: integer, format: int64}
+        remaining_offsets: {description: The number of offsets that it has yet to examine. Null if a leader does not respond, type: [integer, 'null'], format: int64}
+        waiting:
+          description: Partitions that make no progress at present. They continue by themselves once the reason is gone.
+          type: array
+          maxItems: 10
+          items:
+            type: object
+            additionalProperties: false
+            required: [partition, reason]
+            properties:
+              partition: {type: integer}
+              reason:
+                type: string
+                x-extensible-enum: [open_transaction, bucket_unavailable, disk_full, corrupt_batch, too_many_segments, interrupted, no_leader]
     LostEvents:
       description: The offsets whose events were given up with `accept_loss`, and those that a restored topic is known to have had after its restore point. Absent if there are none.
       type: array

@@ -177,7 +177,7 @@ class BatchReaderTest {
           if (isQueue) {
             var _ =
                 recentBatches.batchAt(
-                    source(), ID, new PartitionId(ID, i), offset, false, ReadTarget.HEAP);
+                    source(), ID, 0, new PartitionId(ID, i), offset, false, ReadTarget.HEAP);
           } else {
             var collector = new RecordCollector(new LaggingSchemas(), limits);
             var _ = batchReader.read(reader(), ID, ID, i, offset, collector);
@@ -201,7 +201,7 @@ class BatchReaderTest {
       long offset = offsets.size();
       DecodedBatch batch =
           recentBatches.batchAt(
-              source(), ID, new PartitionId(ID, 0), offset, false, ReadTarget.HEAP);
+              source(), ID, 0, new PartitionId(ID, 0), offset, false, ReadTarget.HEAP);
       assertThat(batch.records().get(batch.indexOf(offset)).offset()).isEqualTo(offset);
       offsets.addAll(offsetsOf(read(offset, new ReadLimits(7_001, 16 << 20, Duration.ZERO))));
     }
@@ -221,10 +221,11 @@ class BatchReaderTest {
     assertThat(offsetsOf(read(0, limits))).containsExactly(0L);
     assertThatThrownBy(() -> read(1, limits)).isInstanceOf(CorruptBatchException.class);
     assertThat(offsetsOf(read(2, limits))).containsExactly(2L);
-    assertThat(recentBatches.batchAt(source(), ID, partition, 0, false, ReadTarget.HEAP).records())
+    assertThat(
+            recentBatches.batchAt(source(), ID, 0, partition, 0, false, ReadTarget.HEAP).records())
         .hasSize(1);
     assertThatThrownBy(
-            () -> recentBatches.batchAt(source(), ID, partition, 1, false, ReadTarget.HEAP))
+            () -> recentBatches.batchAt(source(), ID, 0, partition, 1, false, ReadTarget.HEAP))
         .isInstanceOf(CorruptBatchException.class);
   }
 

@@ -16,14 +16,16 @@ import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Tests that erasure removes exactly the deleted records, however much of it was prepared. */
-class PrefixEraserTest {
+/** Tests that erasure removes exactly the selected records, however much of it was prepared. */
+class SegmentEraserTest {
   private static final LogConfig CONFIG = new LogConfig(900, Long.MAX_VALUE, 90);
   private static final Path LEADER = Path.of("/leader/t-0");
   private static final Path FOLLOWER = Path.of("/follower/t-0");
@@ -47,12 +49,21 @@ class PrefixEraserTest {
     PartitionLog leader = create(LEADER);
     PartitionLog follower = create(FOLLOWER);
     Map<Long, String> committed = new TreeMap<>();
-    long offset = 0;
+    Set<Long> removed = new HashSet<>();
+    SegmentErasure erasure = SegmentErasure.NONE;
     for (int step = 0; step < 100; step++) {
-      offset = random.nextInt(4) == 0 ? leader.startOffset() : offset;
+      if (random.nextInt(8) == 0) {
+        erasure = Logs.prefixErasure(leader, leader.startOffset());
+        assertThat(Logs.prefixErasure(follower, follower.startOffset())).isEqualTo(erasure);
+      } else if (random.nextInt(8) == 0) {
+        erasure = Logs.randomErasure(leader, random);
+      }
       long stepSeed = random.nextLong();
-      applyRandomStep(leader, new Random(stepSeed), step / 10, offset, committed);
-      applyRandomStep(follower, new Random(stepSeed), step / 10, offset, committed);
+      Set<Long> before = new HashSet<>(committed.keySet());
+      applyRandomStep(leader, new Random(stepSeed), step / 10, erasure, committed);
+      applyRandomStep(follower, new Random(stepSeed), step / 10, erasure, committed);
+      before.removeAll(committed.keySet());
+      removed.addAll(before);
       follower = random.nextInt(5) == 0 ? restart(follower) : follower;
       committed.keySet().removeIf(key -> key < leader.startOffset());
       assertThat(readCommitted(leader)).isEqualTo(committed);
@@ -60,7 +71,7 @@ class PrefixEraserTest {
     }
 
     for (PartitionLog log : List.of(leader, follower)) {
-      log.prefixEraser().erase(log.startOffset(), Compression.NONE);
+      Logs.erasePrefix(log, log.startOffset());
       Logs.deleteObsoleteFiles(log.capture());
       assertThat(readCommitted(log)).isEqualTo(committed);
       log.close();
@@ -70,17 +81,25 @@ class PrefixEraserTest {
     for (long deleted = 0; deleted < leader.startOffset(); deleted++) {
       assertThat(content).doesNotContain(valueAt(deleted));
     }
+    removed.forEach(offset -> assertThat(content).doesNotContain(valueAt(offset)));
   }
 
   private static void applyRandomStep(
-      PartitionLog log, Random random, int epoch, long erasureOffset, Map<Long, String> committed)
+      PartitionLog log,
+      Random random,
+      int epoch,
+      SegmentErasure erasure,
+      Map<Long, String> committed)
       throws IOException {
     switch (random.nextInt(12)) {
       case 0, 1 ->
           log.advanceLogStartOffset(
               Math.min(log.endOffset(), log.startOffset() + random.nextInt(8)));
-      case 2, 3, 4 -> log.prefixEraser().prepare(erasureOffset, 1 + random.nextInt(200));
-      case 5 -> log.prefixEraser().erase(erasureOffset, Compression.NONE);
+      case 2, 3, 4 -> {
+        log.eraser().start(erasure);
+        log.eraser().advance(1 + random.nextInt(200));
+      }
+      case 5 -> Logs.erase(log, erasure, committed);
       case 6 -> {
         if (random.nextInt(6) == 0) {
           log.compact(
@@ -106,10 +125,11 @@ class PrefixEraserTest {
         file.write(ByteBuffer.allocate(8), 70);
       }
 
-      log.prefixEraser().prepare(1, 1000);
+      log.eraser().start(Logs.prefixErasure(log, 1));
+      log.eraser().advance(1000);
 
-      assertThat(log.prefixEraser().takeFailure()).isPresent();
-      assertThat(log.prefixEraser().isPrepared(1)).isFalse();
+      assertThat(log.eraser().takeFailure()).isPresent();
+      assertThat(log.eraser().hasCopy()).isFalse();
       assertThat(segmentFiles(LEADER)).hasSameSizeAs(log.segments());
       assertThat(log.append(Logs.batch(0, "next"), 0, 0)).isEqualTo(3);
     }
@@ -127,7 +147,7 @@ class PrefixEraserTest {
       log.append(builder.build(), 0, 0);
       log.advanceLogStartOffset(1);
 
-      log.prefixEraser().erase(1, Compression.GZIP);
+      Logs.erasePrefix(log, 1);
 
       assertThat(log.sizeBytes()).isGreaterThan(value.length());
       assertThat(readCommitted(log)).isEqualTo(Map.of(1L, value));
@@ -140,9 +160,28 @@ class PrefixEraserTest {
       appendTransaction(log, 3, 0, true, new TreeMap<>());
       log.advanceLogStartOffset(1);
 
-      assertThat(log.prefixEraser().erase(2, Compression.NONE)).isFalse();
+      assertThat(Logs.erasePrefix(log, 2)).isFalse();
 
       assertThat(readCommitted(log)).containsOnlyKeys(1L, 2L);
+    }
+  }
+
+  @Test
+  void erasureWaitsForAnOpenTransactionAndTakesEffectOnce() throws IOException {
+    try (PartitionLog log = create(LEADER)) {
+      log.transactions().begin(9, 0);
+      appendTransaction(log, 3, 0, true, new TreeMap<>());
+      log.rollIfNotEmpty();
+      var retained = new RetainedOffsets.Builder(0);
+      retained.remove(1);
+      var erasure = SegmentErasure.of(log.segments(0, 0), 0, 3, retained.build());
+
+      assertThat(log.eraser().erase(erasure)).isFalse();
+      log.endTransaction(9, true);
+      assertThat(log.eraser().erase(erasure)).isTrue();
+      assertThat(log.eraser().erase(erasure)).isFalse();
+
+      assertThat(readCommitted(log)).containsOnlyKeys(0L, 2L);
     }
   }
 

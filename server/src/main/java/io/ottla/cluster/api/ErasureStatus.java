@@ -1,0 +1,72 @@
+package io.ottla.cluster.api;
+
+import io.ottla.state.datagroup.ErasureDelay;
+import io.ottla.state.metadata.Erasure;
+import io.ottla.state.metadata.Topic;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * An erasure by key, with the progress that the leaders of its partitions report. Immutable.
+ *
+ * @param erasedEvents omits the partitions whose leaders did not respond
+ * @param remainingOffsets the number of offsets that are yet to be examined; empty if a leader did
+ *     not respond
+ * @param delays why partitions make no progress, by partition
+ */
+public record ErasureStatus(
+    Erasure erasure,
+    long erasedEvents,
+    OptionalLong remainingOffsets,
+    SortedMap<Integer, ErasureDelay> delays) {
+  /** The progress in one partition. Immutable. */
+  public record OfPartition(
+      int partition, long remainingOffsets, long erasedEvents, Optional<ErasureDelay> delay) {}
+
+  /** Returns the status of an erasure. Blocks to query the leaders if it is running. */
+  public static ErasureStatus of(ServingCluster cluster, Erasure erasure) {
+    Topic topic = cluster.view().topic(erasure.topicId()).orElse(null);
+    if (!erasure.isRunning() || topic == null) {
+      return new ErasureStatus(
+          erasure, erasure.erasedEvents(), OptionalLong.of(0), new TreeMap<>());
+    }
+    var query = new LeaderQuery.DescribeErasure(topic.id(), erasure.id(), erasure.bound());
+    Map<Integer, OfPartition> reports = new HashMap<>();
+    for (int group : Set.copyOf(topic.groupOfPartition())) {
+      cluster
+          .dataGroup(group)
+          .queryLeader(query)
+          .toOptional()
+          .orElse(List.of())
+          .forEach(report -> reports.put(report.partition(), report));
+    }
+    SortedMap<Integer, ErasureDelay> delays = new TreeMap<>();
+    boolean isKnown = true;
+    for (int partition = 0; partition < topic.partitions(); partition++) {
+      OfPartition report = reports.get(partition);
+      if (report == null) {
+        isKnown = false;
+        delays.put(partition, ErasureDelay.NO_LEADER);
+      } else if (report.delay().isPresent()) {
+        delays.put(partition, report.delay().get());
+      }
+    }
+    long remaining = reports.values().stream().mapToLong(OfPartition::remainingOffsets).sum();
+    return new ErasureStatus(
+        erasure,
+        reports.values().stream().mapToLong(OfPartition::erasedEvents).sum(),
+        isKnown ? OptionalLong.of(remaining) : OptionalLong.empty(),
+        delays);
+  }
+
+  /** Returns whether no partition has events of the erasure any longer. */
+  public boolean isFinished() {
+    return remainingOffsets.equals(OptionalLong.of(0));
+  }
+}

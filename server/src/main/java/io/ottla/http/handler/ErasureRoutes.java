@@ -1,0 +1,148 @@
+package io.ottla.http.handler;
+
+import static io.ottla.http.routing.RequestHandler.orProblem;
+import static io.ottla.security.authorization.Action.OPERATE;
+
+import io.ottla.cluster.api.ErasureStatus;
+import io.ottla.http.codec.Fields;
+import io.ottla.http.codec.Paging;
+import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.Route;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.Page;
+import io.ottla.service.Services;
+import io.ottla.service.admin.Erasures;
+import io.ottla.state.metadata.Erasure;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.UUID;
+
+/** Routes that erase the events of keys. No response or error repeats a key. Thread-safe. */
+public final class ErasureRoutes {
+  private static final Paging PAGING = new Paging("erasures");
+  private static final int MAX_DELAYS = 10;
+
+  private final Services services;
+
+  public ErasureRoutes(Services services) {
+    this.services = services;
+  }
+
+  public List<Route> routes() {
+    return List.of(
+        Route.of("POST", "/topic/{name}/erasures", this::start).requires(OPERATE),
+        Route.listing("/topic/{name}/erasures", this::list).requires(OPERATE),
+        Route.listing("/topic/{name}/erasures/{id}", this::describe).requires(OPERATE));
+  }
+
+  record DelayJson(int partition, String reason) {}
+
+  record ErasureJson(
+      UUID id,
+      String topic,
+      String state,
+      Instant requestedAt,
+      Optional<Instant> completedAt,
+      int keyCount,
+      long erasedEvents,
+      long cancelledJobs,
+      OptionalLong remainingOffsets,
+      List<DelayJson> waiting) {
+    static ErasureJson of(ErasureStatus status) {
+      Erasure erasure = status.erasure();
+      return new ErasureJson(
+          erasure.id(),
+          erasure.topic(),
+          erasure.isRunning() ? "running" : "completed",
+          Instant.ofEpochMilli(erasure.requestedAtMs()),
+          erasure.completedAtMs().map(Instant::ofEpochMilli),
+          erasure.keys().size(),
+          status.erasedEvents(),
+          erasure.cancelledJobs(),
+          status.remainingOffsets(),
+          status.delays().entrySet().stream()
+              .limit(MAX_DELAYS)
+              .map(
+                  delay ->
+                      new DelayJson(
+                          delay.getKey(), delay.getValue().name().toLowerCase(Locale.ROOT)))
+              .toList());
+    }
+  }
+
+  /** {@code POST /topic/{name}/erasures}: starts to erase the events of some keys. */
+  private Reply start(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("cluster", "keys", "keys_base64", "force"));
+    var erasure =
+        new Erasures.ErasureRequest(
+            fields.text("cluster"),
+            request.pathParameter(0),
+            parseKeys(fields),
+            fields.bool("force").orElse(false));
+    return Reply.json(202, ErasureJson.of(orProblem(services.erasures().start(erasure))));
+  }
+
+  private static List<byte[]> parseKeys(Fields fields) throws InvalidJsonException {
+
+    List<byte[]> keys = new ArrayList<>();
+    for (String text : nonEmptyTexts(fields, "keys")) {
+      keys.add(text.getBytes(StandardCharsets.UTF_8));
+    }
+    for (String text : nonEmptyTexts(fields, "keys_base64")) {
+      try {
+        keys.add(Base64.getDecoder().decode(text));
+      } catch (IllegalArgumentException e) {
+        throw fields.invalid("keys_base64", "must contain only Base64");
+      }
+    }
+    if (keys.isEmpty() || keys.size() > Erasure.MAX_KEYS) {
+      throw fields.invalid(
+          "keys", "and \"keys_base64\" must together have from 1 to " + Erasure.MAX_KEYS + " keys");
+    }
+    return keys;
+  }
+
+  /** An unset variable must not pass for a key whose events were erased. */
+  private static List<String> nonEmptyTexts(Fields fields, String name)
+      throws InvalidJsonException {
+    List<String> texts = fields.texts(name);
+    if (texts.contains("")) {
+      throw fields.invalid(name, "must not contain an empty key");
+    }
+    return texts;
+  }
+
+  record ErasureListJson(List<ErasureJson> erasures, Optional<String> nextCursor) {}
+
+  /** {@code GET /topic/{name}/erasures}: lists the erasures of a topic, newest first. */
+  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(Set.of("cluster", "limit", "cursor"));
+    Page<ErasureJson> page =
+        orProblem(
+                services
+                    .erasures()
+                    .list(fields.text("cluster"), request.pathParameter(0), PAGING.parse(fields)))
+            .map(ErasureJson::of);
+    return Reply.json(200, new ErasureListJson(page.items(), PAGING.nextCursor(page)));
+  }
+
+  /** {@code GET /topic/{name}/erasures/{id}}: returns the status of an erasure. */
+  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+    Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
+    ErasureStatus status =
+        orProblem(
+            services
+                .erasures()
+                .describe(cluster, request.pathParameter(0), request.pathParameter(1)));
+    return Reply.json(200, ErasureJson.of(status));
+  }
+}

@@ -1,0 +1,185 @@
+package io.ottla.service.admin;
+
+import io.ottla.cluster.api.EndOffsets;
+import io.ottla.cluster.api.ErasureStatus;
+import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.ResolvedTopic;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Page;
+import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.audit.AuditedOperation;
+import io.ottla.security.audit.OperationType;
+import io.ottla.service.queue.ErasedJobs;
+import io.ottla.service.transaction.Outboxes;
+import io.ottla.state.metadata.Erasure;
+import io.ottla.state.metadata.MetadataCommand.StartErasure;
+import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.queue.QueueResult.CancelErasedResult;
+import io.ottla.storage.record.KeyDigests;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+
+/**
+ * Starts erasures by key, and reports their status. The leaders of the partitions carry them out in
+ * the background. Runs on the controller. Thread-safe.
+ */
+public final class Erasures {
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final Deployment deployment;
+
+  public Erasures(Deployment deployment) {
+    this.deployment = deployment;
+  }
+
+  /**
+   * A request to erase the events of some keys.
+   *
+   * @param keys from 1 to {@link Erasure#MAX_KEYS} keys, as they are stored
+   * @param isForced whether to cancel the unfinished jobs of the keys, instead of failing
+   */
+  public record ErasureRequest(
+      Optional<String> cluster, String topic, List<byte[]> keys, boolean isForced) {}
+
+  /**
+   * Starts an erasure, which covers every event of the keys that was acknowledged before this call.
+   * Blocks until it is durable.
+   *
+   * <p>Errors include {@code DATA_LOSS_NOT_ALLOWED} and {@code TOO_MANY_ERASURES}. After {@code
+   * NOT_COMMITTED} it may have started. After any error of a forced request, jobs may have been
+   * cancelled. A retry is harmless.
+   */
+  public ServiceResult<ErasureStatus> start(ErasureRequest request) {
+    var audit =
+        AuditedOperation.begin(OperationType.TOPIC_ERASE, request.topic())
+            .in(request.cluster())
+            .with("keys", request.keys().size())
+            .with("force", Optional.of(true).filter(_ -> request.isForced()));
+    return audit.end(
+        resolve(request.cluster(), request.topic())
+            .then(found -> start(found.cluster(), found.topic(), request, audit)));
+  }
+
+  private ServiceResult<ResolvedTopic> resolve(Optional<String> cluster, String topic) {
+    return TopicRules.validateName(topic)
+        .map(ServiceResult::<ResolvedTopic>rejected)
+        .orElseGet(() -> deployment.resolveTopic(cluster, topic));
+  }
+
+  private static ServiceResult<ErasureStatus> start(
+      Cluster cluster, Topic topic, ErasureRequest request, AuditedOperation audit) {
+    audit.in(cluster.name());
+    if (!cluster.awaitCurrentView()) {
+      return ServiceResult.rejected(cluster.staleViewError());
+    }
+    long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
+    if (!Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), deadlineNanos)) {
+      return ServiceResult.rejected(
+          ServiceError.of(
+                  ErrorCode.NO_LEADER,
+                  "nothing was erased, because committed transactions may not have reached their"
+                      + " partitions: every data group needs a leader")
+              .retrySoon());
+    }
+    KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
+    return LeaderRetry.call(cluster, () -> EndOffsets.of(cluster, topic))
+        .then(ends -> removeJobs(cluster, topic, keys, ends, request.isForced(), audit))
+        .then(command -> submit(cluster, topic, command, audit))
+        .then(id -> describe(cluster, topic, id.toString()));
+  }
+
+  /**
+   * Checks or cancels the jobs of the keys, and returns the command that starts the erasure. This
+   * precedes it, because the jobs could no longer be counted once their events are gone.
+   */
+  private static ServiceResult<StartErasure> removeJobs(
+      Cluster cluster,
+      Topic topic,
+      KeyDigests keys,
+      List<Long> endOffsets,
+      boolean isForced,
+      AuditedOperation audit) {
+    LongFunction<StartErasure> command =
+        cancelled -> new StartErasure(UUID.randomUUID(), topic.id(), keys, endOffsets, cancelled);
+    var jobs = new ErasedJobs(cluster, topic, keys, endOffsets);
+    return cluster
+        .checkLimits(command.apply(0))
+        .then(_ -> jobs.check(isForced))
+        .then(_ -> isForced ? jobs.cancel() : ServiceResult.ok(CancelErasedResult.NONE))
+        .map(
+            result -> {
+              audit
+                  .with("cancelled_jobs", result.cancelled())
+                  .with("remaining_jobs", result.remaining());
+              return command.apply(result.cancelled());
+            });
+  }
+
+  private static ServiceResult<UUID> submit(
+      Cluster cluster, Topic topic, StartErasure command, AuditedOperation audit) {
+    audit.with("id", command.id());
+    return cluster
+        .submit(command, TIMEOUT)
+        .then(
+            result ->
+                result instanceof MetadataResult.TopicUnknown
+                    ? ServiceResult.rejected(
+                        ErrorCode.TOPIC_NOT_FOUND,
+                        "topic " + topic.name() + " was deleted concurrently")
+                    : ServiceResult.ok(command.id()));
+  }
+
+  /** Returns one erasure of a topic, or {@code ERASURE_NOT_FOUND}. Blocks. */
+  public ServiceResult<ErasureStatus> describe(Optional<String> cluster, String topic, String id) {
+    return resolve(cluster, topic).then(found -> describe(found.cluster(), found.topic(), id));
+  }
+
+  private static ServiceResult<ErasureStatus> describe(Cluster cluster, Topic topic, String id) {
+    return erasuresOf(cluster, topic)
+        .filter(erasure -> erasure.id().toString().equals(id))
+        .findAny()
+        .map(erasure -> ServiceResult.ok(statusOf(cluster, erasure)))
+        .orElseGet(
+            () ->
+                ServiceResult.rejected(
+                    ErrorCode.ERASURE_NOT_FOUND,
+                    "topic %s has no erasure %s: it may have expired after its completion"
+                        .formatted(topic.name(), ServiceError.abbreviate(id))));
+  }
+
+  /** Returns the erasures of all topics that have had this topic's name, newest first. Blocks. */
+  public ServiceResult<Page<ErasureStatus>> list(
+      Optional<String> cluster, String topic, PageRequest page) {
+    return resolve(cluster, topic)
+        .map(
+            found ->
+                page.select(erasuresOf(found.cluster(), found.topic()), Erasures::pageKeyOf)
+                    .map(erasure -> statusOf(found.cluster(), erasure)));
+  }
+
+  private static String pageKeyOf(Erasure erasure) {
+    return PageRequest.keyOf(
+        PageRequest.descending(erasure.requestedAtMs()), erasure.id().toString());
+  }
+
+  private static Stream<Erasure> erasuresOf(Cluster cluster, Topic topic) {
+    return cluster.view().erasures().all().stream()
+        .filter(erasure -> erasure.topic().equals(topic.name()));
+  }
+
+  /** The leaders drop their progress when an erasure is completed, which may happen meanwhile. */
+  private static ErasureStatus statusOf(Cluster cluster, Erasure erasure) {
+    ErasureStatus status = ErasureStatus.of(cluster, erasure);
+    Erasure latest = cluster.view().erasures().find(erasure.id()).orElse(erasure);
+    return latest.isRunning() ? status : ErasureStatus.of(cluster, latest);
+  }
+}

@@ -1,0 +1,136 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.storage.bucket.DirectoryStore;
+import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.zip.GZIPInputStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** Erases a key on three nodes with a bucket, and searches all files for its values. */
+@Tag("soak")
+class KeyErasureOnNodesTest {
+  private static final int PARTITIONS = 6;
+  private static final String GZIP_HEADER = "\037\213\010";
+
+  @TempDir private Path directory;
+
+  @Test
+  void erasureSurvivesAnElectionASplitAndARebuildAndLeavesAllFiles() throws Exception {
+    var bucket = new FaultyStore(new DirectoryStore(directory.resolve("bucket")));
+    try (EmbeddedNodes nodes = bootstrap(bucket)) {
+      nodes.createCluster("c");
+      ErasableTopic topic = new ErasableTopic(nodes.api(1)).create(PARTITIONS, "gzip");
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        topic.publish(partition, 9);
+      }
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(topic.get("/topic/t").findValues("remote_bytes"))
+                      .allMatch(bytes -> bytes.asLong() > 0));
+      assertThat(filesWithSecret(directory.resolve("bucket"))).isNotEmpty();
+      assertThat(filesWithSecret(directory.resolve("node-2"))).isNotEmpty();
+      bucket.inject(Fault.UNAVAILABLE, request -> request.key().contains("/segment/"));
+      String id = topic.startErasure();
+      topic.awaitDelay(id, "bucket_unavailable");
+
+      await().untilAsserted(() -> topic.send("PATCH", "/cluster/c", "{'num_brokers':6}").ok(200));
+      topic.awaitDelay(id, "bucket_unavailable");
+      nodes.awaitInSync();
+      nodes.stop(3);
+      bucket.heal();
+      assertThat(topic.awaitErasure(id)).isEqualTo(PARTITIONS * 18);
+      nodes.start(3);
+      assertOnlyBobRemains(nodes);
+      nodes.awaitInSync();
+      nodes.stop(2);
+      new SystemDisk().deleteTree(directory.resolve("node-2/c"));
+      nodes.start(2);
+      nodes.awaitInSync();
+
+      assertOnlyBobRemains(nodes);
+      ErasureTest.eventually()
+          .atMost(Duration.ofMinutes(5))
+          .untilAsserted(() -> assertThat(filesWithSecret(directory)).isEmpty());
+      JsonNode check =
+          await()
+              .until(
+                  () -> topic.get("/cluster/c/check?topic=t"),
+                  page -> page.required("complete").asBoolean());
+      assertThat(check.required("equal").asBoolean()).as("%s", check).isTrue();
+    }
+  }
+
+  private static void assertOnlyBobRemains(EmbeddedNodes nodes) {
+    for (int node : nodes.ids()) {
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        assertThat(new ErasableTopic(nodes.api(node)).keys("t", partition))
+            .hasSize(27)
+            .containsOnly("bob");
+      }
+    }
+  }
+
+  private EmbeddedNodes bootstrap(FaultyStore bucket) throws Exception {
+    InstantSource clock = InstantSource.system();
+    BrokerSettings settings =
+        BrokerSettings.production()
+            .withErasureDeadline(Duration.ofSeconds(24))
+            .withBucket(
+                TieredTopic.eagerSettings(bucket)
+                    .withBackupInterval(Duration.ofMillis(500))
+                    .withBackupRetention(Duration.ofSeconds(5)));
+    return EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock);
+  }
+
+  /** Searches each file, and each gzip stream in it, for the values of the erased key. */
+  private static List<Path> filesWithSecret(Path path) throws IOException {
+    List<Path> matches = new ArrayList<>(ErasureTest.filesContaining(path, ErasableTopic.SECRET));
+    for (Path file : ErasureTest.filesContaining(path, GZIP_HEADER)) {
+      try {
+        byte[] bytes = Files.readAllBytes(file);
+        String text = new String(bytes, StandardCharsets.ISO_8859_1);
+        for (int at = text.indexOf(GZIP_HEADER); at >= 0; at = text.indexOf(GZIP_HEADER, at + 1)) {
+          if (decompress(bytes, at).contains(ErasableTopic.SECRET)) {
+            matches.add(file);
+            break;
+          }
+        }
+      } catch (NoSuchFileException e) {
+        // It has been deleted meanwhile.
+      }
+    }
+    return matches;
+  }
+
+  private static String decompress(byte[] bytes, int position) {
+    var content = new ByteArrayOutputStream();
+    try (var in =
+        new GZIPInputStream(new ByteArrayInputStream(bytes, position, bytes.length - position))) {
+      in.transferTo(content);
+    } catch (IOException e) {
+      // The header was a coincidence, or the stream is cut off. What was readable still counts.
+    }
+    return content.toString(StandardCharsets.ISO_8859_1);
+  }
+}

@@ -1,0 +1,255 @@
+package io.ottla.http.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.state.metadata.Erasure;
+import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.segment.SegmentSummary;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+
+/** Erases keys on a single server. */
+class KeyErasureTest {
+  @TempDir private Path data;
+
+  @Test
+  void erasureRemovesOnlyTheEarlierEventsOfItsKeys() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "gzip");
+      topic.publish(0, 7);
+      topic.publish(1, 1);
+      List<JsonNode> kept = new ArrayList<>(topic.read("t", 0)); // This fills the caches.
+      kept.removeIf(event -> event.required("key").asString().equals("ann"));
+      // This leaves a partly read batch in a cache.
+      topic.get("/events?topic=t&partition=1&offset=0&max_events=1");
+      int segmentCount = ErasableTopic.segments(server.deployment(), 0).size();
+
+      String id = topic.startErasure();
+      topic.publish(1, 1);
+
+      assertThat(topic.awaitErasure(id)).isEqualTo(16);
+      assertThat(topic.read("t", 0)).isEqualTo(kept);
+      assertThat(topic.get("/events?topic=t&partition=1&offset=1").at("/events/0/offset").asLong())
+          .isEqualTo(2);
+      assertThat(topic.keys("t", 1))
+          .containsExactly("bob", "bob", "bob", "bob", "ann", "bob", "bob", "ann");
+      List<SegmentSummary> segments = ErasableTopic.segments(server.deployment(), 0);
+      assertThat(segments).hasSizeLessThanOrEqualTo(segmentCount + 1);
+      assertThat(segments.subList(0, segments.size() - 1))
+          .allMatch(each -> each.compactions() == 1);
+
+      String binary = "{'keys':['nobody'],'keys_base64':['YW5u']}";
+      String second =
+          topic.send("POST", "/topic/t/erasures", binary).ok(202).required("id").asString();
+      assertThat(topic.awaitErasure(second)).isEqualTo(2);
+      assertThat(ErasableTopic.segments(server.deployment(), 0)).isEqualTo(segments);
+      JsonNode list = topic.get("/topic/t/erasures");
+      assertThat(list.findValuesAsString("id")).containsExactlyInAnyOrder(id, second);
+      assertThat(list.toString()).doesNotContain("ann", "nobody", "YW5u");
+      assertInvalidRequestsAreRejected(topic);
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void unfinishedJobsNeedForceAndStayCancelledAfterARewind() throws IOException {
+    try (var server = EmbeddedDeployment.openWithBucket(data, new MemoryStore())) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.send("POST", "/queue", "{'name':'q','topics':['t']}").ok(201);
+      topic.publish(0, 1);
+      String before = topic.backUp();
+
+      topic
+          .send("POST", "/topic/t/erasures", "{'keys':['ann']}")
+          .problem(409, "data_loss_not_allowed");
+      assertThat(topic.get("/topic/t/erasures").required("erasures")).isEmpty();
+      JsonNode started =
+          topic.send("POST", "/topic/t/erasures", "{'keys':['ann'],'force':true}").ok(202);
+
+      assertThat(started.required("cancelled_jobs").asLong()).isEqualTo(2);
+      assertTakesOnlyBobsJobs(topic);
+      assertThat(topic.awaitErasure(started.required("id").asString())).isEqualTo(2);
+      topic.backUp();
+      assertRepeated(server.api().restore("cluster=c&rewind=true&force=true&at=" + before, "{}"));
+      assertTakesOnlyBobsJobs(topic);
+    }
+  }
+
+  private static void assertTakesOnlyBobsJobs(ErasableTopic topic) {
+    JsonNode taken =
+        topic.send("POST", "/queue/q/take", "{'max_events':10,'wait_ms':50000}").ok(200);
+    assertThat(taken.findValuesAsString("key")).containsExactly("bob", "bob", "bob");
+  }
+
+  @Test
+  @Tag("merge")
+  void indexFilesThatCoverErasedEventsAreDeleted() throws IOException {
+    BrokerSettings settings =
+        BrokerSettings.production().withErasureDeadline(Duration.ofSeconds(16));
+    try (var server = EmbeddedDeployment.open(data, settings)) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.publish(0, 25);
+      var indexed = new KeyedTopic(server.api(), "t");
+      indexed.awaitIndexed(1);
+      Map<Path, byte[]> before = new HashMap<>();
+      for (Path file : KeyedTopic.indexFiles(data, indexed.id())) {
+        try {
+          before.put(file, Files.readAllBytes(file));
+        } catch (NoSuchFileException e) {
+          // It has been merged.
+        }
+      }
+
+      topic.awaitErasure(topic.startErasure());
+
+      assertThat(indexed.readAll("key=ann")).isEmpty();
+      ErasureTest.eventually()
+          .untilAsserted(
+              () -> {
+                for (var file : before.entrySet()) {
+                  assertThat(
+                          Files.exists(file.getKey())
+                              && Arrays.equals(Files.readAllBytes(file.getKey()), file.getValue()))
+                      .isFalse();
+                }
+              });
+    }
+  }
+
+  private static void assertInvalidRequestsAreRejected(ErasableTopic topic) {
+    String tooMany = "{'keys':[" + "'k',".repeat(Erasure.MAX_KEYS) + "'k']}";
+    for (String body : List.of("{}", "{'keys':[]}", "{'keys':null}", "{'keys':['']}", tooMany)) {
+      topic.send("POST", "/topic/t/erasures", body).invalid("keys");
+    }
+    topic.send("POST", "/topic/t/erasures", "{'keys_base64':['?']}").invalid("keys_base64");
+    topic.send("POST", "/topic/u/erasures", "{'keys':['k']}").problem(404, "topic_not_found");
+    topic.send("GET", "/topic/t/erasures/none", null).problem(404, "erasure_not_found");
+  }
+
+  @Test
+  @Tag("merge")
+  void erasureWaitsForTheBucketResumesAfterARestartAndIsOffloadedAgain() throws IOException {
+    var bucket = new FaultyStore(new MemoryStore());
+    Optional<BucketSettings> settings = Optional.of(TieredTopic.eagerSettings(bucket));
+    String id;
+    int segmentCount;
+    try (var server = EmbeddedDeployment.open(data, new SystemDisk(), settings)) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.publish(0, 7);
+      topic.awaitOffloaded();
+      segmentCount = ErasableTopic.segments(server.deployment(), 0).size();
+      bucket.inject(Fault.UNAVAILABLE, request -> request.key().contains("/segment/"));
+
+      id = topic.startErasure();
+
+      topic.awaitDelay(id, "bucket_unavailable");
+      assertThat(topic.status(id).required("remaining_offsets").asLong()).isEqualTo(35);
+    }
+    bucket.heal();
+    try (var server = EmbeddedDeployment.open(data, new SystemDisk(), settings)) {
+      var topic = new ErasableTopic(server.api());
+      assertThat(topic.awaitErasure(id)).isEqualTo(14);
+      topic.awaitOffloaded();
+      assertThat(topic.keys("t", 0)).hasSize(21).containsOnly("bob");
+      assertThat(ErasableTopic.segments(server.deployment(), 0))
+          .hasSizeLessThanOrEqualTo(segmentCount + 1);
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void everyRestoreRepeatsTheErasuresThatTheBucketKnows() throws IOException {
+    var bucket = BucketSettings.of(new MemoryStore()).withBackupInterval(Duration.ofHours(1));
+    String before;
+    try (var server =
+        EmbeddedDeployment.open(data.resolve("a"), new SystemDisk(), Optional.of(bucket))) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      Api api = server.api();
+      topic.publish(0, 3);
+      before = topic.backUp();
+      topic.publish(0, 1);
+      String between = topic.backUp();
+      String id = topic.startErasure();
+      assertThat(topic.awaitErasure(id)).isEqualTo(8);
+
+      assertRepeated(api.restore("topics=t&as=copy&at=" + before, "{}"));
+      assertThat(topic.keys("copy", 0)).hasSize(9).containsOnly("bob");
+
+      String rewind = "cluster=c&rewind=true&at=";
+      api.restore(rewind + before, "{}")
+          .problem(503, "not_ready"); // The bucket lacked the erasure.
+      assertRepeated(api.restore(rewind + before, "{}"));
+      assertThat(topic.keys("t", 0)).hasSize(9).containsOnly("bob");
+      topic.publish(0, 1); // These events get offsets that the request had covered.
+      assertThat(topic.awaitErasure(id)).isEqualTo(6);
+      assertThat(topic.keys("t", 0)).filteredOn("ann"::equals).hasSize(2);
+
+      topic.backUp();
+      assertRepeated(api.restore(rewind + between, "{}"));
+      assertThat(topic.keys("t", 0)).hasSize(12).containsOnly("bob");
+    }
+    try (var server =
+        EmbeddedDeployment.open(data.resolve("b"), new SystemDisk(), Optional.of(bucket))) {
+      assertRepeated(server.api().restore("cluster=c&drill=true&at=" + before, "{}"));
+      assertThat(new ErasableTopic(server.api()).keys("t", 0)).hasSize(9).containsOnly("bob");
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void undoneDeletionFinishesARunningErasureAndARewindOneInOffloadedSegments() throws IOException {
+    var bucket = new FaultyStore(new MemoryStore());
+    var settings = Optional.of(TieredTopic.eagerSettings(bucket));
+    try (var server = EmbeddedDeployment.open(data, new SystemDisk(), settings)) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.publish(0, 5);
+      topic.awaitOffloaded();
+      String before = topic.backUp();
+      bucket.inject(
+          Fault.UNAVAILABLE,
+          request ->
+              request.key().contains("/segment/") && request.operation() != Operation.CREATE);
+      String id = topic.startErasure();
+      topic.awaitDelay(id, "bucket_unavailable");
+      topic.send("DELETE", "/topic/t", null).ok(204);
+      bucket.heal();
+      topic.backUp();
+
+      assertRepeated(server.api().restore("topics=t", "{}"));
+      assertThat(topic.keys("t", 0)).hasSize(15).containsOnly("bob");
+
+      assertRepeated(server.api().restore("cluster=c&rewind=true&force=true&at=" + before, "{}"));
+      assertThat(topic.awaitErasure(id)).isEqualTo(10);
+      assertThat(topic.keys("t", 0)).hasSize(15).containsOnly("bob");
+    }
+  }
+
+  private static void assertRepeated(Api.Response restore) {
+    assertThat(restore.ok(201).path("repeated_erasures").asInt(0)).isEqualTo(1);
+  }
+
+  private static ErasableTopic createCluster(EmbeddedDeployment server) {
+    var topic = new ErasableTopic(server.api());
+    topic.send("POST", "/cluster", "{'name':'c','num_brokers':1}").ok(201);
+    return topic;
+  }
+}

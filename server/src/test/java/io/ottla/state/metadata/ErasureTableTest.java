@@ -1,0 +1,58 @@
+package io.ottla.state.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.storage.record.KeyDigests;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the life cycle of erasures in the metadata, and their limit. */
+class ErasureTableTest {
+  private static final UUID TOPIC = new UUID(1, 1);
+  private static final byte[] KEY = "a-persons-id".getBytes(StandardCharsets.UTF_8);
+
+  private ClusterView view = ClusterView.empty();
+
+  @BeforeEach
+  void createTopic() {
+    apply(new MetadataCommand.InitializeCluster(Fixtures.identity(7, 1)));
+    apply(new MetadataCommand.CreateTopic(TOPIC, "t", 1, TopicConfig.defaults(24)));
+  }
+
+  @Test
+  void onlyCompletedErasuresExpireAndFreeTheirPartOfTheLimit() throws IOException {
+    apply(new MetadataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.ERASURES, 1200)));
+    apply(start(1));
+    apply(start(2));
+    assertThat(apply(start(3))).isInstanceOf(MetadataResult.OverLimit.class);
+    assertThat(apply(start(2))).as("a retry").isInstanceOf(MetadataResult.ErasuresChanged.class);
+
+    apply(new MetadataCommand.CompleteErasure(new UUID(0, 1), 7));
+    apply(new MetadataCommand.CompleteErasure(new UUID(0, 1), 0));
+    assertThat(view.erasures().find(new UUID(0, 1)).orElseThrow().erasedEvents()).isEqualTo(7);
+    byte[] checkpoint = MetadataCodec.encodeView(view);
+    assertThat(MetadataCodec.decodeView(checkpoint)).isEqualTo(view);
+    assertThat(new String(checkpoint, StandardCharsets.UTF_8)).doesNotContain("persons");
+
+    apply(new MetadataCommand.ExpireErasures(Long.MAX_VALUE));
+    assertThat(view.erasures().all()).extracting(Erasure::id).containsExactly(new UUID(0, 2));
+    assertThat(apply(start(3))).isInstanceOf(MetadataResult.ErasuresChanged.class);
+  }
+
+  private static MetadataCommand start(int number) {
+    return new MetadataCommand.StartErasure(
+        new UUID(0, number), TOPIC, KeyDigests.of(TOPIC, List.of(KEY)), List.of(9L), 0);
+  }
+
+  private MetadataResult apply(MetadataCommand command) {
+    MetadataStateMachine.Transition transition = MetadataStateMachine.simulate(view, command);
+    view = transition.view();
+    return transition.result();
+  }
+}
