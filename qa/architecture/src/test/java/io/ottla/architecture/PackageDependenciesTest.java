@@ -333,8 +333,8 @@ class PackageDependenciesTest {
     "org.postgresql, benchmarks",
     "org.eclipse.jetty, http.wire http.proxy http.server",
     "org.slf4j, platform.concurrent platform.time security storage.bucket storage.catalog"
-        + " storage.log storage.record storage.segment replication state.datagroup cluster"
-        + " service http kafka server",
+        + " storage.index storage.log storage.record storage.segment replication"
+        + " state.datagroup cluster service http kafka server",
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",
     "picocli, server cli demo benchmarks torture",
