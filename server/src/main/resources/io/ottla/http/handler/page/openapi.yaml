@@ -1221,6 +1221,7 @@ paths:
         required: true
         description: The id of the erasure
         schema: {type: string}
+        example: 3f2b8c1e-5d4a-4b6f-9a7e-0c1d2e3f4a5b
     get:
       operationId: getErasure
       tags: [Topics]

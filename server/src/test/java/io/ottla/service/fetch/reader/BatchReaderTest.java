@@ -258,7 +258,7 @@ class BatchReaderTest {
             (_, method, arguments) ->
                 switch (method.getName()) {
                   case "offsets" -> Optional.of(offsets);
-                  case "compactableBelow" -> Long.MAX_VALUE;
+                  case "compactableBelow", "erasureCount" -> Long.MAX_VALUE;
                   case "read" ->
                       new PartitionRead.Batches(
                           bytesFrom(
