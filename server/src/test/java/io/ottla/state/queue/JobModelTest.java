@@ -262,10 +262,20 @@ class JobModelTest {
     private void acknowledge(AckType type) {
       leases.forEach(
           (offset, lease) -> {
-            queue.ack(new Ack(type, lease, offset, offset + 1, 500, "reason " + offset % 2));
+            var ack = new Ack(type, lease, offset, offset + 1, 500, "reason " + offset % 2);
+            if (queue.ack(ack).settledEvents() == 0
+                && type != AckType.ACCEPT
+                && hasPassedTimeLimit(offset)) {
+              return;
+            }
             dueTimes.compute(offset, (_, _) -> type == AckType.ACCEPT ? null : queue.nowMs + 500);
           });
       leases.clear();
+    }
+
+    /** Once a take has found such a lease, its worker can only accept the job. */
+    private boolean hasPassedTimeLimit(long offset) {
+      return queue.rules.timeLimitMs() > 0 && dueTimes.get(offset) <= queue.nowMs;
     }
 
     private void reconfigure() {
