@@ -15,7 +15,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 
 /**
  * The progress of the erasures by key in each partition, and the number of rewrites that they have
