@@ -31,6 +31,9 @@ public final class ErasureRoutes {
   private static final Paging PAGING = new Paging("erasures");
   private static final int MAX_DELAYS = 10;
 
+  /** Starts each key that has a schema. A raw read returns such a key as text if it is UTF-8. */
+  private static final String MAGIC_BYTE = "\0";
+
   private final Services services;
 
   public ErasureRoutes(Services services) {
@@ -87,6 +90,7 @@ public final class ErasureRoutes {
             fields.text("cluster"),
             request.pathParameter(0),
             parseKeys(fields),
+            fields.texts("keys").stream().anyMatch(key -> !key.startsWith(MAGIC_BYTE)),
             fields.bool("force").orElse(false));
     return Reply.json(202, ErasureJson.of(orProblem(services.erasures().start(erasure))));
   }

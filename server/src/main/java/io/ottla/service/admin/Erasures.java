@@ -45,10 +45,15 @@ public final class Erasures {
    * A request to erase the events of some keys.
    *
    * @param keys from 1 to {@link Erasure#MAX_KEYS} keys, as they are stored
+   * @param hasPlainTextKey whether a key was given as text that no schema can have encoded
    * @param isForced whether to cancel the unfinished jobs of the keys, instead of failing
    */
   public record ErasureRequest(
-      Optional<String> cluster, String topic, List<byte[]> keys, boolean isForced) {}
+      Optional<String> cluster,
+      String topic,
+      List<byte[]> keys,
+      boolean hasPlainTextKey,
+      boolean isForced) {}
 
   /**
    * Starts an erasure, which covers every event of the keys that was acknowledged before this call.
@@ -80,6 +85,19 @@ public final class Erasures {
     audit.in(cluster.name());
     if (!cluster.awaitCurrentView()) {
       return ServiceResult.rejected(cluster.staleViewError());
+    }
+    if (request.hasPlainTextKey()
+        && topic
+            .config()
+            .schemaValidation()
+            .validatesKeys(cluster.view().schemas(), topic.name())) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "keys",
+              "topic "
+                  + topic.name()
+                  + " encodes its keys with a schema, so a text key would not match:"
+                  + " give the stored bytes in Base64, as a read with raw=true returns them"));
     }
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     if (!Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), deadlineNanos)) {

@@ -66,7 +66,23 @@ class KeyErasureTest {
       assertThat(list.findValuesAsString("id")).containsExactlyInAnyOrder(id, second);
       assertThat(list.toString()).doesNotContain("ann", "nobody", "YW5u");
       assertInvalidRequestsAreRejected(topic);
+      assertTextKeysAreRejectedOnceKeysHaveASchema(topic);
     }
+  }
+
+  /** A publish would encode the same text, so the erasure would complete and miss the events. */
+  private static void assertTextKeysAreRejectedOnceKeysHaveASchema(ErasableTopic topic) {
+    String cluster = topic.get("/topic/t").required("cluster").asString();
+    for (String subject : List.of("t-key", "t-value")) {
+      String path = "/registry/" + cluster + "/subjects/" + subject + "/versions";
+      topic.send("POST", path, "{'schemaType':'JSON','schema':'true'}").ok(200);
+    }
+    topic.send("PATCH", "/topic/t", "{'schema_validation':'framed'}").ok(200);
+
+    topic.send("POST", "/topic/t/erasures", "{'keys':['bob']}").problem(400, "invalid_request");
+    topic
+        .send("POST", "/topic/t/erasures", "{'keys':['\\u0000stored'],'keys_base64':['Ym9i']}")
+        .ok(202);
   }
 
   @Test

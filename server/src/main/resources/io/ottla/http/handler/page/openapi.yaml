@@ -1141,7 +1141,11 @@ paths:
               description: Has from 1 to 10,000 keys in its two lists together. They are compared with the stored bytes of each event's key.
               properties:
                 cluster: {type: string, description: 'Default: the cluster that has the topic'}
-                keys: {description: Keys that are stored as UTF-8 text, type: [array, 'null'], maxItems: 10000, items: {type: string, minLength: 1}}
+                keys:
+                  description: Keys that are stored as UTF-8 text. A topic that encodes its keys with a schema rejects plain text.
+                  type: [array, 'null']
+                  maxItems: 10000
+                  items: {type: string, minLength: 1}
                 keys_base64:
                   description: 'Binary keys, and keys with a schema, in Base64 as a read with `raw=true` returns them'
                   type: [array, 'null']
