@@ -1,4 +1,4 @@
-import { isBinary, toBase64 } from './json.js';
+import { isBinary, toBase64, toJson } from './json.js';
 
 /** An event to publish. The field names match the HTTP API. @stable */
 export interface NewEvent {
@@ -70,6 +70,22 @@ export function encodeBytes<E extends NewEvent>(event: E): E {
     encoded = { ...encoded, [field]: undefined, [`${field}_base64`]: toBase64(bytes) };
   }
   return encoded;
+}
+
+/**
+ * The key of events to read or erase, as it was published: text, bytes, or an object that JSON represents as text. A key with a schema must
+ * be given as its stored bytes, which a read with `raw` returns.
+ *
+ * @experimental
+ */
+export type Key = string | ArrayBufferView | ArrayBuffer | { toJSON(): string };
+
+/** Returns the field that selects the events that were published with a key. */
+export function keyField(key: Key): { key: string } | { key_base64: string } {
+  if (isBinary(key)) return { key_base64: toBase64(key) };
+  const text: unknown = key === undefined ? key : JSON.parse(toJson(key));
+  if (typeof text !== 'string') throw new TypeError('A key must be text or bytes. Pass a key with a schema as its stored bytes.');
+  return { key: text };
 }
 
 /** Returns the last value of a header, if it is text. */

@@ -16,7 +16,7 @@ import { work, type WorkOptions } from './worker.js';
 
 export type { Transformer } from './consumer.js';
 export { OttlaError } from './errors.js';
-export type { NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
+export type { Key, NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
 export type { Handler } from './handler.js';
 export { type Job, Postpone, Rejected, RetryLater } from './job.js';
 export type { ClearedKey, Jobs } from './jobs.js';
@@ -128,6 +128,7 @@ export class Ottla {
 
   /**
    * Yields the events of all partitions as they arrive. Stores nothing on the server, and resumes at its position after any outage.
+   * With `key` and the order `newest`, it ends after the oldest event.
    *
    * @throws OttlaError on a non-retriable error
    */
@@ -136,7 +137,8 @@ export class Ottla {
   }
 
   /**
-   * Reads one page of all partitions. Pass its `cursor`, or that of an event, to the next call, or to `stream`.
+   * Reads one page of all partitions, or of one `key`. Pass its `cursor`, or that of an event, to the next call, or to `stream`. A page
+   * without events is the end, unless it has `scan_limit_reached` or `skipped`.
    *
    * @throws OttlaError on a non-retriable error, or when `waitMs` and `timeoutMs` have elapsed
    */

@@ -1,5 +1,5 @@
 import { Deadline } from './deadline.js';
-import { extractId, type StreamEvent } from './events.js';
+import { extractId, type Key, keyField, type StreamEvent } from './events.js';
 import { type Send, signalOf, type Transport } from './transport.js';
 
 /** @stable */
@@ -20,6 +20,19 @@ export interface ReadOptions {
 export interface StreamOptions extends ReadOptions {
   /** The `cursor` of an earlier event or page, after which to continue. */
   cursor?: string;
+  /**
+   * Reads only the events of this key, through an index. If the option is present, it must not be undefined, because the read would then
+   * return the events of all keys.
+   *
+   * @experimental
+   */
+  key?: Key;
+  /**
+   * With `key`: which events come first. Default: `oldest`. `newest` reads backwards from the end or the time `from`, and never waits.
+   *
+   * @experimental
+   */
+  order?: 'oldest' | 'newest';
 }
 
 /** @stable */
@@ -35,7 +48,7 @@ export interface Page<T = unknown> {
   events: StreamEvent<T>[];
   /** The position after this page. It can be stored, and works on any node. */
   cursor: string;
-  /** Whether a filtered read ended early. More events may then match, even if this page is empty. */
+  /** Whether a read by filter or key ended early. More events may then match, even if this page is empty. */
   scan_limit_reached?: boolean;
   /** The number of events that were skipped because the filter could not evaluate them, for example for a missing field. */
   filter_errors?: number;
@@ -62,17 +75,20 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
   const signal = signalOf(options);
   const call = { deadline: new Deadline(), signal };
   const skips = new SkipLog(transport);
+  const isBackwards = options.order === 'newest';
+  const waitMs = isBackwards ? 0 : POLL_WAIT_MS;
   let { cursor } = options;
   while (!signal?.aborted) {
     let page: Page<T>;
     try {
-      page = await transport.retry((send) => fetchPage<T>(transport, send, topic, { ...options, cursor, waitMs: POLL_WAIT_MS }), call);
+      page = await transport.retry((send) => fetchPage<T>(transport, send, topic, { ...options, cursor, waitMs }), call);
     } catch (error) {
       if (signal?.aborted) return;
       throw error;
     }
     cursor = page.cursor;
     skips.report(page);
+    if (isBackwards && page.events.length === 0 && !page.scan_limit_reached && !page.skipped) return;
     for (const event of page.events) {
       if (signal?.aborted) return;
       yield event;
@@ -81,8 +97,10 @@ export async function* stream<T>(transport: Transport, topic: string, options: S
 }
 
 async function fetchPage<T>(transport: Transport, send: Send, topic: string, options: PageOptions): Promise<Page<T>> {
-  const { from, filter, raw, cursor, maxEvents, waitMs } = options;
-  const query = { topic, partition: 'all', from, filter, raw, cursor, cursors: true, max_events: maxEvents, wait_ms: waitMs };
+  const { from, filter, raw, cursor, order, maxEvents, waitMs } = options;
+  const key = 'key' in options ? keyField(options.key!) : {};
+  const selection = { topic, partition: 'all', ...key, order, from, filter };
+  const query = { ...selection, raw, cursor, cursors: true, max_events: maxEvents, wait_ms: waitMs };
   const page = await send<Page<T>>({ method: 'GET', path: transport.path(['events'], query), expects: 'events', waitMs });
   page.events.forEach(extractId);
   return page;

@@ -36,6 +36,23 @@ export interface Topic extends Required<Omit<TopicSettings, 'replication_factor'
   partition_details: { partition: number; leader: number | null; start_offset: number; end_offset: number }[];
 }
 
+/** The status of an erasure by key. See docs/erasure.md. @experimental */
+export interface Erasure {
+  id: string;
+  topic: string;
+  /** Once it is `completed`, no read returns the events. */
+  state: 'running' | 'completed';
+  requested_at: string;
+  completed_at: string | null;
+  key_count: number;
+  erased_events: number;
+  cancelled_jobs: number;
+  /** The number of offsets that it has yet to examine. Null if a leader does not respond. */
+  remaining_offsets: number | null;
+  /** Up to ten partitions that make no progress at present, with a reason such as `open_transaction`. */
+  waiting: { partition: number; reason: string }[];
+}
+
 /** The settings that queues and webhooks share. @experimental */
 export interface DeliverySettings {
   /** A CEL expression that selects events. See docs/filters.md. */

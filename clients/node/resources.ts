@@ -1,7 +1,9 @@
+import { Deadline } from './deadline.js';
 import { NO_CONTENT, type Request } from './endpoint.js';
 import { copyError, OttlaError } from './errors.js';
-import type { DeliveryAttempt, NewWebhook, Position, Topic, TopicSettings, Webhook, WebhookChanges } from './resource-types.js';
-import type { CallOptions, Send, Transport } from './transport.js';
+import { type Key, keyField } from './events.js';
+import type { DeliveryAttempt, Erasure, NewWebhook, Position, Topic, TopicSettings, Webhook, WebhookChanges } from './resource-types.js';
+import { backoffMs, type CallOptions, type Send, sleep, type Transport } from './transport.js';
 
 type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook';
 
@@ -83,7 +85,46 @@ export class Resources<Description, Settings extends object, Changes extends obj
 }
 
 /** Manages topics. @experimental */
-export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {}
+export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {
+  /**
+   * Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone. Requires the operator role. Fails with
+   * `data_loss_not_allowed` if the keys have unfinished jobs or dead letters, unless `force` is set. See docs/erasure.md.
+   *
+   * It is not retried. After a failure, the erasure may have started. A second call starts another, which also covers newer events.
+   *
+   * @throws TypeError if `keys` is not an array of keys
+   */
+  async erase(name: string, keys: readonly Key[], options: CallOptions & { force?: boolean } = {}): Promise<Erasure> {
+    if (!Array.isArray(keys)) throw new TypeError('Pass the keys as an array.');
+    const body = { keys: [] as string[], keys_base64: [] as string[], force: options.force };
+    for (const field of Array.from(keys, keyField)) {
+      if ('key' in field) body.keys.push(field.key);
+      else body.keys_base64.push(field.key_base64);
+    }
+    const request = { method: 'POST', path: this.transport.path(['topic', name, 'erasures']), body, expects: 'erased_events' };
+    return this.transport.sendOnce(request, this.transport.call(options));
+  }
+
+  /** Returns the status of an erasure. */
+  async describeErasure(name: string, id: string, options?: CallOptions): Promise<Erasure> {
+    const request = { method: 'GET', path: this.transport.path(['topic', name, 'erasures', id]), expects: 'erased_events' };
+    return this.transport.send(request, this.transport.call(options));
+  }
+
+  /** Resolves when an erasure is completed. `timeoutMs` applies to each request for its status, so use a signal to limit the wait. */
+  async waitForErasure(name: string, id: string, options?: CallOptions): Promise<Erasure> {
+    for (let polls = 0; ; polls++) {
+      const erasure = await this.describeErasure(name, id, options);
+      if (erasure.state === 'completed') return erasure;
+      await sleep(backoffMs(polls), { deadline: new Deadline(), signal: options?.signal });
+    }
+  }
+
+  /** Yields the erasures of a topic, newest first. */
+  erasures(name: string, options?: CallOptions): AsyncGenerator<Erasure, void> {
+    return this.items(['topic', name, 'erasures'], 'erasures', options);
+  }
+}
 
 /** `search` is a part of the name or URL, and `limit` is the size of a page. @experimental */
 export type WebhookConditions = { search?: string; state?: Webhook['state']; topic?: string; limit?: number };

@@ -32,6 +32,42 @@ test('the Node client in a backend', async (suite) => {
       await body({ t, name, results, proxy, warnings, stop, ottla });
     });
 
+  await it('reads and erases each kind of key by the value that it was published with', async ({ ottla, name, stop }) => {
+    const keys = ['a b&c=+%/🫖', Buffer.from([0, 255]), new Date(0)];
+    for (const value of range(3)) {
+      for (const key of [...keys, 'other']) await ottla.publish(name, { key, value });
+    }
+    const valuesOf = (events) => events.map(({ value }) => value);
+
+    for (const key of keys) {
+      const first = await ottla.read(name, { key, maxEvents: 1 });
+      const rest = await ottla.read(name, { key, cursor: first.cursor });
+      const backwards = await collect(ottla.stream(name, { key, order: 'newest', maxEvents: 2 }));
+      const resumed = await collect(ottla.stream(name, { key, order: 'newest', cursor: backwards[0].cursor }));
+      assert.deepEqual([first.events, rest.events, backwards, resumed].map(valuesOf), [[0], [1, 2], [2, 1, 0], [1, 0]]);
+    }
+    const { id } = await ottla.topics.erase(name, keys);
+    const erasure = await ottla.topics.waitForErasure(name, id);
+
+    assert.equal(erasure.erased_events, 9);
+    assert.deepEqual(await collect(ottla.topics.erasures(name)), [erasure]);
+    assert.deepEqual((await ottla.read(name)).events.map(({ key }) => key), ['other', 'other', 'other']);
+    const next = ottla.stream(name, { key: keys[0], signal: stop.signal }).next();
+    await ottla.publish(name, { key: keys[0], value: 'later' });
+    assert.equal((await next).value.value, 'later');
+  });
+
+  await it('requests an erasure once, and needs force for unfinished jobs', async ({ ottla, name, proxy }) => {
+    await ottla.queues.create(name, { topics: [name] });
+    await ottla.publish(name, { key: 'k', value: 1 });
+    await assert.rejects(ottla.topics.erase(name, ['k']), { code: 'data_loss_not_allowed' });
+    proxy.dropResponse(/^POST .*erasures/);
+
+    await assert.rejects(ottla.topics.erase(name, ['k'], { force: true }), { code: 'no_response' });
+
+    assert.deepEqual((await collect(ottla.topics.erasures(name))).map(({ cancelled_jobs }) => cancelled_jobs), [1]);
+  });
+
   await it('publishes and reads values with a schema', async ({ ottla, name, stop }) => {
     await ottla.apply(`schemas: [{subject: ${name}-value, schema: '"int"'}]`);
     await ottla.topics.alter(name, { schema_validation: 'framed' });

@@ -638,3 +638,28 @@ it('a unit test can construct an event and a job', async () => {
   await assert.rejects(job.acceptWith([]), /already been accepted/);
   await assert.rejects(testing.createJob({ leaseLost: AbortSignal.abort() }).acceptWith([]), { code: 'lease_lost' });
 });
+
+describe('keys', () => {
+  it('a backward stream continues past empty pages that are not the end', async (t) => {
+    const pages = [{ scan_limit_reached: true }, { skipped: [{ partition: 0 }] }, { events: [{ value: 1 }] }, {}];
+    const { ottla, requests } = await startStub(t, (_, n) => json({ events: [], cursor: `c${n}`, ...pages[n] }));
+
+    const values = [];
+    for await (const { value } of ottla.stream('t', { key: 'k', order: 'newest' })) values.push(value);
+
+    assert.deepEqual(values, [1]);
+    assert.deepEqual(requests.map(({ query }) => query.get('cursor')), [null, 'c0', 'c1', 'c2']);
+  });
+
+  it('a missing or ambiguous key selects nothing', async (t) => {
+    const { ottla, requests } = await startStub(t, () => problem(400, 'invalid_request', false));
+
+    for (const key of [undefined, null, 7, { id: 7 }]) {
+      await assert.rejects(ottla.read('t', { key }), TypeError);
+      await assert.rejects(ottla.topics.erase('t', [key]), TypeError);
+    }
+    await assert.rejects(ottla.topics.erase('t', 'u42'), TypeError);
+
+    assert.deepEqual(requests, []);
+  });
+});

@@ -10,6 +10,7 @@ import time
 import unittest
 from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from uuid import UUID
 
 from ottla import AsyncOttla, NewEvent, OttlaError, use_trace_context
 from ottla.testing import TemporaryServer
@@ -75,6 +76,24 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(public_names(self.ottla), public_names(server.client))
         for name in public_names(server.client) & vars(server.client).keys():
             self.assertEqual(public_names(getattr(self.ottla, name)), public_names(getattr(server.client, name)))
+
+    async def test_reads_and_erases_each_kind_of_key_by_its_published_value(self):
+        keys = ["a b&c=+%/🫖", b"\x00\xff", UUID(int=7)]
+        for key in [*keys, "other"]:
+            await self.fill(range(3), key=key)
+
+        for key in keys:
+            first = await self.ottla.read(self.name, key=key, max_events=1)
+            rest = await asyncio.to_thread(server.client.read, self.name, key=key, cursor=first.cursor)
+            backwards = [event async for event in self.ottla.stream(self.name, key=key, order="newest")]
+            values = [[event.value for event in events] for events in (first.events, rest.events, backwards)]
+            self.assertEqual(values, [[0], [1, 2], [2, 1, 0]])
+        started = await self.ottla.topics.erase(self.name, keys)
+        erasure = await self.ottla.topics.wait_for_erasure(self.name, started["id"])
+
+        self.assertEqual(erasure["erased_events"], 9)
+        self.assertEqual([each async for each in self.ottla.topics.erasures(self.name)], [erasure])
+        self.assertEqual([event.key for event in (await self.ottla.read(self.name)).events], ["other"] * 3)
 
     async def test_keys_are_encoded_and_decoded_with_a_schema(self):
         schemas = [{"subject": f"{self.name}-{part}", "schema": '{"type":"array","items":"int"}'} for part in ("key", "value")]

@@ -67,6 +67,35 @@ class StubTest(unittest.TestCase):
         self.assertEqual({name: getattr(caught.exception, name) for name in expected}, expected)
 
 
+class KeyTest(StubTest):
+    def test_backward_stream_continues_past_empty_pages_that_are_not_the_end(self):
+        pages = [{"scan_limit_reached": True}, {"skipped": [{"partition": 0}]}, {"events": [event(0, value=1)]}, {}]
+        self.server.reply_with(*({"cluster": "main", "events": [], "cursor": "c"} | page for page in pages))
+
+        self.assertEqual([each.value for each in self.ottla.stream("t", key="k", order="newest")], [1])
+        self.assertEqual(len(self.server.requests), 4)
+
+    def test_missing_or_ambiguous_key_selects_nothing(self):
+        for key in None, 7, {"id": 7}:
+            self.assertRaises(TypeError, self.ottla.read, "t", key=key)
+            self.assertRaises(TypeError, self.ottla.topics.erase, "t", [key])
+        self.assertRaises(TypeError, self.ottla.topics.erase, "t", "u42")
+
+        self.assertEqual(self.server.requests, [])
+
+    def test_requests_an_erasure_once_and_waits_through_failures(self):
+        running = {"erased_events": 0, "state": "running"}
+        unavailable = problem(503, "no_leader", retriable=True)
+        self.server.reply_with(unavailable, unavailable, running, running | {"state": "completed"})
+
+        with self.assert_fails(code="no_leader"):
+            self.ottla.topics.erase("t", ["k"])
+
+        self.assertEqual(self.ottla.topics.wait_for_erasure("t", "e")["state"], "completed")
+        self.server.respond = lambda request: running
+        self.assertRaises(TimeoutError, self.ottla.topics.wait_for_erasure, "t", "e", timeout=0)
+
+
 class RetryTest(StubTest):
     def test_treats_each_response_as_the_specification_says(self):
         table = [line for line in Path("retries.md").read_text().splitlines() if line.startswith("| `")]

@@ -4,7 +4,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable, Iterable, Mapping
 from datetime import datetime
-from typing import Any, Self, Unpack
+from typing import Any, Literal, Self, Unpack
 
 from ._buffer import Limits
 from ._consumer import Consumer, GroupReader, Transformer
@@ -18,7 +18,7 @@ from ._loop import run_async
 from ._member import GroupOptions
 from ._process import current_process
 from ._producer import AsyncProducer
-from ._reader import Page, TopicReader
+from ._reader import ALL_KEYS, Page, TopicReader
 from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks, apply_manifest
 from ._runners import work_async
 from ._sender import PendingEvent, publish
@@ -137,12 +137,19 @@ class AsyncOttla:
         await _process_pages(transformer, lambda event: await_handler(convert, event), transformer.add_results)
 
     async def stream(
-        self, topic: str, *, start: str = "earliest", filter: str | None = None, raw: bool = False, cursor: str | None = None
+        self,
+        topic: str,
+        *,
+        key: object = ALL_KEYS,
+        order: Literal["oldest", "newest"] = "oldest",
+        start: str | None = None,
+        filter: str | None = None,
+        raw: bool = False,
+        cursor: str | None = None,
     ) -> AsyncGenerator[Event, None]:
         """See `Ottla.stream`. To stop, leave the loop or cancel its task."""
-        reader = TopicReader(self._transport, topic, start, filter, raw)
-        while True:
-            page = await run_async(reader.poll(cursor))
+        reader = TopicReader(self._transport, topic, start, filter, raw, key, order)
+        while page := await run_async(reader.poll(cursor)):
             cursor = page.cursor
             for event in page.events:
                 yield event
@@ -151,7 +158,9 @@ class AsyncOttla:
         self,
         topic: str,
         *,
-        start: str = "earliest",
+        key: object = ALL_KEYS,
+        order: Literal["oldest", "newest"] = "oldest",
+        start: str | None = None,
         filter: str | None = None,
         raw: bool = False,
         cursor: str | None = None,
@@ -159,7 +168,7 @@ class AsyncOttla:
         wait: float = 0,
     ) -> Page:
         """See `Ottla.read`."""
-        return await TopicReader(self._transport, topic, start, filter, raw).read(cursor, wait, max_events)
+        return await TopicReader(self._transport, topic, start, filter, raw, key, order).read(cursor, wait, max_events)
 
     async def apply(self, yaml: str, *, dry_run: bool = False, force: bool = False) -> ManifestChanges:
         """See `Ottla.apply`."""

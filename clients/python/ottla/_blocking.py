@@ -8,7 +8,7 @@ from . import models
 from ._events import Event
 from ._jobs import AsyncJobs
 from ._loop import run_blocking
-from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks
+from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks, list_of_keys
 from ._transport import Transport
 
 _P = ParamSpec("_P")
@@ -53,7 +53,15 @@ class Topics:
     create = _blocking(AsyncTopics.create)
     alter = _blocking(AsyncTopics.alter)
     delete = _blocking(AsyncTopics.delete)
+    describe_erasure = _blocking(AsyncTopics.describe_erasure)
+    wait_for_erasure = _blocking(AsyncTopics.wait_for_erasure)
     list = _blocking_iterator(AsyncTopics.list)
+    erasures = _blocking_iterator(AsyncTopics.erasures)
+
+    def erase(self, name: str, keys: Iterable[object], *, force: bool = False) -> models.Erasure:
+        """See `AsyncTopics.erase`."""
+        # The iterable may block, as a database cursor does, so the I/O loop must not evaluate it.
+        return run_blocking(self._asynchronous.erase(name, list_of_keys(keys), force=force))
 
     def describe(self, name: str) -> models.Topic:
         """Returns the settings and state of a resource."""

@@ -4,7 +4,7 @@ import ssl
 import threading
 from collections.abc import Callable, Generator, Iterable, Mapping
 from datetime import datetime
-from typing import Any, Self, Unpack
+from typing import Any, Literal, Self, Unpack
 
 from ._blocking import IncomingWebhooks, Jobs, Queues, Topics, Webhooks
 from ._buffer import Limits
@@ -18,7 +18,7 @@ from ._loop import run_blocking, until_stopped
 from ._member import GroupOptions
 from ._process import current_process
 from ._producer import Producer
-from ._reader import Page, TopicReader
+from ._reader import ALL_KEYS, Page, TopicReader
 from ._resources import apply_manifest
 from ._runners import work_blocking
 from ._sender import PendingEvent, publish
@@ -229,7 +229,9 @@ class Ottla:
         self,
         topic: str,
         *,
-        start: str = "earliest",
+        key: object = ALL_KEYS,
+        order: Literal["oldest", "newest"] = "oldest",
+        start: str | None = None,
         filter: str | None = None,
         raw: bool = False,
         cursor: str | None = None,
@@ -237,13 +239,14 @@ class Ottla:
     ) -> Generator[Event, None, None]:
         """Yields the events of all partitions as they arrive, until `stop` is set. See `read` for the other arguments.
 
-        Stores nothing on the server, and resumes at its position after any outage. Each event has the `cursor` after it.
+        Stores nothing on the server, and resumes at its position after any outage. Each event has the `cursor` after it. With the order
+        `newest`, the stream ends after the oldest event.
 
         Raises:
             OttlaError: On a non-retriable error.
         """
         stop = stop or threading.Event()
-        reader = TopicReader(self._transport, topic, start, filter, raw)
+        reader = TopicReader(self._transport, topic, start, filter, raw, key, order)
         while not stop.is_set() and (page := run_blocking(until_stopped(reader.poll(cursor), stop.is_set))):
             cursor = page.cursor
             for event in page.events:
@@ -255,17 +258,23 @@ class Ottla:
         self,
         topic: str,
         *,
-        start: str = "earliest",
+        key: object = ALL_KEYS,
+        order: Literal["oldest", "newest"] = "oldest",
+        start: str | None = None,
         filter: str | None = None,
         raw: bool = False,
         cursor: str | None = None,
         max_events: int = 500,
         wait: float = 0,
     ) -> Page:
-        """Reads one page of all partitions.
+        """Reads one page of all partitions. A page without events is the end, unless it has `scan_limit_reached` or `skipped`.
 
         Args:
-            start: The start position if there is no cursor: `earliest`, `latest`, or an ISO 8601 time.
+            key: Reads only the events of this key, through an index (experimental). Pass the key as it was published, or the stored bytes
+                if it has a schema. None is a `TypeError`.
+            order: With `key`, which events come first (experimental). `newest` reads backwards, and never waits.
+            start: The start position if there is no cursor: `earliest`, `latest`, or an ISO 8601 time. By default, no event is
+                left out.
             filter: A CEL expression that selects events, such as `key == "ada"`. See docs/filters.md.
             raw: Whether values with a schema id are returned as the stored bytes, instead of as JSON.
             cursor: The `cursor` of an earlier page or event, after which to continue.
@@ -274,7 +283,7 @@ class Ottla:
         Raises:
             OttlaError: On a non-retriable error, or at the client's timeout.
         """
-        return run_blocking(TopicReader(self._transport, topic, start, filter, raw).read(cursor, wait, max_events))
+        return run_blocking(TopicReader(self._transport, topic, start, filter, raw, key, order).read(cursor, wait, max_events))
 
     def apply(self, yaml: str, *, dry_run: bool = False, force: bool = False) -> ManifestChanges:
         """Creates or updates the resources in the text of a manifest, like `ottla apply`. Requires the operator role.

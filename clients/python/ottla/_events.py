@@ -1,5 +1,6 @@
 """Events, and their representation in the HTTP API."""
 
+import json
 import math
 from base64 import b64decode, b64encode
 from collections.abc import Mapping
@@ -7,6 +8,7 @@ from dataclasses import KW_ONLY, dataclass, field
 from datetime import UTC, datetime
 from typing import Any
 
+from ._json import to_json
 from ._trace import trace_context_of
 
 #: Stability: stable.
@@ -81,6 +83,14 @@ def encode(name: str, content: object) -> dict[str, object]:
     if isinstance(content, bytes):
         return {f"{name}_base64": b64encode(content).decode()}
     return {} if content is None else {name: content}
+
+
+def key_field(key: object) -> dict[str, object]:
+    """Returns the field that selects the events that were published with a key. Like a publish, it turns a `UUID` or date into text."""
+    stored = key if isinstance(key, bytes) else json.loads(to_json(key))
+    if not isinstance(stored, (str, bytes)):
+        raise TypeError(f"A key must be text or bytes, not {type(key).__name__}. Pass a key with a schema as its stored bytes.")
+    return encode("key", stored)
 
 
 def iso_time(time: datetime | None) -> str | None:

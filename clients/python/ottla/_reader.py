@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Any
 
-from ._events import Event, milliseconds, parse_event
+from ._events import Event, key_field, milliseconds, parse_event
 from ._json import parse_events
 from ._log import warn
 from ._transport import Call, Request, Transport, has
@@ -11,6 +11,9 @@ from ._transport import Call, Request, Transport, has
 _STREAM_WAIT_SECONDS = 5
 _MAX_WAIT_SECONDS = 20
 _MAX_QUERY_CURSOR_CHARS = 2000
+
+#: The default of `key`. It is not None, because a missing user id must not select the events of all users.
+ALL_KEYS: Any = ...
 
 
 @dataclass(frozen=True)
@@ -22,7 +25,7 @@ class Page:
     events: list[Event]
     #: The position after this page. It can be stored, and works on any node.
     cursor: str
-    #: Whether a filtered read ended early. More events may then match, even if this page is empty.
+    #: Whether a read by filter or key ended early. More events may then match, even if this page is empty.
     scan_limit_reached: bool
     #: The number of events that were skipped because the filter could not evaluate them, for example for a missing field.
     filter_errors: int
@@ -64,17 +67,20 @@ class SkipLog:
 
 
 class TopicReader:
-    """Reads all partitions of a topic. Owned by one call."""
+    """Reads all partitions of a topic, or one key. Owned by one call."""
 
-    def __init__(self, transport: Transport, topic: str, start: str, filter: str | None, raw: bool) -> None:
+    def __init__(self, transport: Transport, topic: str, start: str | None, filter: str | None, raw: bool, key: object, order: str) -> None:
         self._transport = transport
-        self._query = {
+        self._is_backwards = order == "newest"
+        self._query: dict[str, object] = {
             "topic": topic,
             "partition": "all",
             "from": start,
             "filter": filter,
             "raw": "true" if raw else None,
             "cursors": "true",
+            "order": None if order == "oldest" else order,
+            **({} if key is ALL_KEYS else key_field(key)),
         }
         self._skips = SkipLog()
 
@@ -85,9 +91,10 @@ class TopicReader:
         request = page_request(self._transport, wait, **self._query, cursor=cursor, max_events=max_events)
         return parse_page(await self._transport.call(request))
 
-    async def poll(self, cursor: str | None) -> Page:
-        """Returns the next page of a stream, and retries indefinitely. Runs on the I/O loop."""
-        request = page_request(self._transport, _STREAM_WAIT_SECONDS, **self._query, cursor=cursor)
+    async def poll(self, cursor: str | None) -> Page | None:
+        """Returns the next page of a stream, or None at the end of a backward one. Retries indefinitely. Runs on the I/O loop."""
+        request = page_request(self._transport, 0 if self._is_backwards else _STREAM_WAIT_SECONDS, **self._query, cursor=cursor)
         page = parse_page(await Call(self._transport).send_with_retries(request))
         self._skips.report(page)
-        return page
+        is_at_end = not (page.events or page.scan_limit_reached or page.skipped)
+        return None if self._is_backwards and is_at_end else page

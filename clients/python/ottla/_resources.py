@@ -1,15 +1,18 @@
 """Management of topics, queues and webhooks. The coroutines run on any event loop. `_blocking.py` has the classes for `Ottla`."""
 
-from collections.abc import AsyncIterator, Mapping, Sequence
+import asyncio
+from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
 from datetime import datetime
 from typing import Any, ClassVar, Generic, Literal, TypeVar, Unpack, cast
 
 from . import models
 from ._errors import OttlaError
-from ._events import Event, encode, iso_time, position_of, selector_fields
+from ._events import Event, encode, iso_time, key_field, position_of, selector_fields
 from ._transport import Request, Transport, has, is_empty
 
 _D = TypeVar("_D")
+
+_ERASURE_POLL_SECONDS = 0.5
 
 
 class AsyncResources(Generic[_D]):
@@ -82,6 +85,53 @@ class AsyncTopics(AsyncResources[models.Topic]):
     def list(self) -> AsyncIterator[models.Topic]:
         """Yields the topics, including internal ones."""
         return self._items("topics")
+
+    async def erase(self, name: str, keys: Iterable[object], *, force: bool = False) -> models.Erasure:
+        """Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone. Requires the operator role. See docs/erasure.md.
+
+        It is not retried. After a failure, the erasure may have started. A second call starts another, which also covers newer events.
+
+        Args:
+            keys: Each as it was published, or as its stored bytes if it has a schema.
+            force: Whether to cancel the unfinished jobs and dead letters of the keys, instead of failing with `data_loss_not_allowed`.
+
+        Raises:
+            TypeError: If `keys` is a single key, or has something other than keys.
+        """
+        fields = [key_field(key) for key in list_of_keys(keys)]
+        body = {
+            "keys": [field["key"] for field in fields if "key" in field],
+            "keys_base64": [field["key_base64"] for field in fields if "key_base64" in field],
+            "force": force,
+        }
+        request = Request("POST", self._path(name, "erasures"), has("erased_events"), body)
+        return cast(models.Erasure, await self._transport.call_once(request))
+
+    async def describe_erasure(self, name: str, id: str) -> models.Erasure:
+        """Returns the status of an erasure."""
+        return cast(models.Erasure, await self._transport.call(Request("GET", self._path(name, "erasures", id), has("erased_events"))))
+
+    async def wait_for_erasure(self, name: str, id: str, *, timeout: float | None = None) -> models.Erasure:
+        """Returns the status of an erasure once it is completed. The client's timeout applies to each request for the status.
+
+        Raises:
+            TimeoutError: If it is not completed after `timeout` seconds. The erasure continues.
+        """
+        async with asyncio.timeout(timeout):
+            while (erasure := await self.describe_erasure(name, id))["state"] != "completed":
+                await asyncio.sleep(_ERASURE_POLL_SECONDS)
+            return erasure
+
+    def erasures(self, name: str) -> AsyncIterator[models.Erasure]:
+        """Yields the erasures of a topic, newest first."""
+        return self._items("erasures", name, "erasures")
+
+
+def list_of_keys(keys: Iterable[object]) -> list[object]:
+    """Rejects a single key, whose characters would otherwise be erased as keys."""
+    if isinstance(keys, (str, bytes)):
+        raise TypeError("Pass the keys as a list.")
+    return [*keys]
 
 
 class AsyncQueues(AsyncResources[models.Queue]):

@@ -51,6 +51,31 @@ class Partition(TypedDict):
     end_offset: int
 
 
+class WaitingPartition(TypedDict):
+    """A partition in which an erasure makes no progress at present. Stability: experimental."""
+
+    partition: int
+    #: For example `open_transaction`. See docs/erasure.md.
+    reason: str
+
+
+class Erasure(TypedDict):
+    """The status of an erasure by key. Stability: experimental."""
+
+    id: str
+    topic: str
+    #: Once it is `completed`, no read returns the events.
+    state: Literal["running", "completed"]
+    requested_at: str
+    completed_at: str | None
+    key_count: int
+    erased_events: int
+    cancelled_jobs: int
+    #: The number of offsets that it has yet to examine. None if a leader does not respond.
+    remaining_offsets: int | None
+    waiting: list[WaitingPartition]
+
+
 class Topic(TypedDict):
     """Stability: experimental."""
 

@@ -208,6 +208,15 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * {@return the operations that erase events by key, which are usable until this client is closed}
+   *
+   * @param cluster the cluster name; null to let the server choose
+   */
+  public Erasures erasures(@Nullable String cluster) {
+    return new Erasures(new ClusterClient(transport, cluster));
+  }
+
+  /**
    * {@return the operations on outgoing webhooks, which are usable until this client is closed}
    *
    * @param cluster the cluster name; null to let the server choose

@@ -85,7 +85,8 @@ public final class OttlaReader implements AutoCloseable {
   }
 
   /**
-   * Reads all partitions of a topic, without a consumer group. A {@code read} grant is sufficient.
+   * Reads all partitions of a topic, or the events of {@linkplain ReadRequest#withKey(byte[]) one
+   * key}, without a consumer group. A {@code read} grant is sufficient.
    *
    * @param request the topic and fetch limits
    * @param from where to start without a cursor: {@code earliest}, {@code latest}, epoch
@@ -183,6 +184,8 @@ public final class OttlaReader implements AutoCloseable {
         .query("cluster", request.cluster())
         .query("topic", request.topic())
         .query("filter", request.filter())
+        .query("key_base64", request.keyBase64())
+        .query("order", request.newestFirst() ? "newest" : null)
         .query("raw", request.raw() ? true : null)
         .query("max_events", request.maxEvents())
         .query("max_bytes", request.maxBytes())

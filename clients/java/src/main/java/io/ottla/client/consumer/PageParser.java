@@ -82,11 +82,13 @@ final class PageParser {
   static TopicPage topicPage(Response response) {
     Parsed parsed = readFromLeader(response);
     Fields fields = parsed.otherFields();
+    boolean isScanLimitReached = fields.isTrue("scan_limit_reached");
     return new TopicPage(
         parsed.events(),
         fields.text("cursor"),
         fields.count("filter_errors"),
-        fields.isTrue("scan_limit_reached"));
+        isScanLimitReached,
+        parsed.events().isEmpty() && !isScanLimitReached && !fields.has("skipped"));
   }
 
   static GroupPage groupPage(Response response) {

@@ -1,7 +1,9 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.Experimental;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxWait how long to wait if no event is available, up to one minute
  * @param filter a CEL expression, as described in {@code docs/filters.md}; null for all events
  * @param raw whether values with a schema id are returned as stored, instead of as JSON
+ * @param keyBase64 the only key to read, in Base64; null for all keys. See {@link #withKey(byte[])}
+ * @param newestFirst whether to read a key's events backwards
  */
 @Experimental
 public record ReadRequest(
@@ -24,7 +28,9 @@ public record ReadRequest(
     int maxBytes,
     Duration maxWait,
     @Nullable String filter,
-    boolean raw) {
+    boolean raw,
+    @Nullable String keyBase64,
+    boolean newestFirst) {
 
   /**
    * Creates a request without a filter.
@@ -37,7 +43,7 @@ public record ReadRequest(
    */
   public ReadRequest(
       @Nullable String cluster, String topic, int maxEvents, int maxBytes, Duration maxWait) {
-    this(cluster, topic, maxEvents, maxBytes, maxWait, null, false);
+    this(cluster, topic, maxEvents, maxBytes, maxWait, null, false, null, false);
   }
 
   /**
@@ -46,7 +52,8 @@ public record ReadRequest(
    * @param newFilter a CEL expression; null for all events
    */
   public ReadRequest withFilter(@Nullable String newFilter) {
-    return new ReadRequest(cluster, topic, maxEvents, maxBytes, maxWait, newFilter, raw);
+    return new ReadRequest(
+        cluster, topic, maxEvents, maxBytes, maxWait, newFilter, raw, keyBase64, newestFirst);
   }
 
   /**
@@ -55,7 +62,8 @@ public record ReadRequest(
    * @param newMaxWait how long to wait if no event is available
    */
   public ReadRequest withMaxWait(Duration newMaxWait) {
-    return new ReadRequest(cluster, topic, maxEvents, maxBytes, newMaxWait, filter, raw);
+    return new ReadRequest(
+        cluster, topic, maxEvents, maxBytes, newMaxWait, filter, raw, keyBase64, newestFirst);
   }
 
   /**
@@ -64,6 +72,39 @@ public record ReadRequest(
    * @param isRaw true for the stored bytes
    */
   public ReadRequest withRaw(boolean isRaw) {
-    return new ReadRequest(cluster, topic, maxEvents, maxBytes, maxWait, filter, isRaw);
+    return new ReadRequest(
+        cluster, topic, maxEvents, maxBytes, maxWait, filter, isRaw, keyBase64, newestFirst);
+  }
+
+  /**
+   * {@return a copy of this request that reads only one key's events, through an index} Only {@link
+   * OttlaReader#readTopic} supports it.
+   *
+   * @param key the key as it was published, or its stored bytes if it has a schema; not empty
+   */
+  public ReadRequest withKey(byte[] key) {
+    String encoded = Base64.getEncoder().encodeToString(key);
+    return new ReadRequest(
+        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, encoded, newestFirst);
+  }
+
+  /**
+   * {@return a copy of this request that reads only the events of a text key}
+   *
+   * @param key the key, which is encoded in UTF-8; not empty
+   */
+  public ReadRequest withKey(String key) {
+    return withKey(key.getBytes(StandardCharsets.UTF_8));
+  }
+
+  /**
+   * {@return a copy of this request with a different order} Reading backwards requires a key, a
+   * {@code maxWait} of zero, and {@code latest} or a time as the start.
+   *
+   * @param isNewestFirst true to read backwards
+   */
+  public ReadRequest withNewestFirst(boolean isNewestFirst) {
+    return new ReadRequest(
+        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, keyBase64, isNewestFirst);
   }
 }

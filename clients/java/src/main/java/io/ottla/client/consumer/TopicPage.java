@@ -10,8 +10,14 @@ import java.util.List;
  * @param cursor the cursor for the next read
  * @param filterErrors see {@link Page#filterErrors}
  * @param scanLimitReached see {@link Page#scanLimitReached}
+ * @param atEnd whether the read has returned all events that exist at present. Only an empty page
+ *     is at the end, but not every one
  */
 @Experimental
 public record TopicPage(
-    List<JsonEvent> events, String cursor, long filterErrors, boolean scanLimitReached)
+    List<JsonEvent> events,
+    String cursor,
+    long filterErrors,
+    boolean scanLimitReached,
+    boolean atEnd)
     implements Page {}

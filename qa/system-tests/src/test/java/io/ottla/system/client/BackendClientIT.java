@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
+import io.ottla.client.admin.Erasure;
+import io.ottla.client.admin.Erasures;
 import io.ottla.client.admin.JobDescription;
 import io.ottla.client.admin.JobSelector;
 import io.ottla.client.admin.OttlaAdmin;
@@ -25,8 +27,10 @@ import io.ottla.system.SharedServer;
 import io.ottla.testkit.HangTimeout;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -131,6 +135,36 @@ class BackendClientIT {
     assertThat(first.records()).extracting(ConsumerRecord::offset).containsExactly(1L);
     assertThat(first.filterErrors()).isEqualTo(1);
     assertThat(second.records()).extracting(ConsumerRecord::offset).containsExactly(3L);
+  }
+
+  @Test
+  void readsAndErasesByKey() throws InterruptedException, TimeoutException {
+    String key = "a b&c=+%/é";
+    for (String value : List.of("0", "1", "2")) {
+      producer.send(ProducerRecord.ofJson(name, key, value)).join();
+      publish("9");
+    }
+    var request = new ReadRequest(null, name, 2, 1000, Duration.ZERO).withKey(key);
+    assertThat(readToEnd(request, "earliest")).containsExactly("0", "1", "2");
+    assertThat(readToEnd(request.withNewestFirst(true), "latest")).containsExactly("2", "1", "0");
+    Erasures erasures = admin.erasures(null);
+
+    Erasure erasure =
+        erasures.await(name, erasures.start(name, List.of(key), false).id(), HangTimeout.DURATION);
+
+    assertThat(erasure.erasedEvents()).isEqualTo(3);
+    assertThat(erasures.list(name)).containsExactly(erasure);
+    assertThat(stored()).extracting(ConsumerRecord::valueText).containsExactly("9", "9", "9");
+  }
+
+  private List<String> readToEnd(ReadRequest request, String from) {
+    List<String> values = new ArrayList<>();
+    TopicPage page = reader.readTopic(request, from, null);
+    while (!page.atEnd()) {
+      page.records().forEach(record -> values.add(record.valueText()));
+      page = reader.readTopic(request, from, page.cursor());
+    }
+    return values;
   }
 
   @Test
