@@ -5,6 +5,7 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
+import io.ottla.cli.terminal.KeyEncoding;
 import io.ottla.cli.terminal.Retrier;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.client.OttlaException;
@@ -104,6 +105,25 @@ public final class ConsumeCommand extends ServerCommand {
   private @Nullable String filter;
 
   @Option(
+      names = "--key",
+      paramLabel = "KEY",
+      description = {
+        "Print only the events of this key, which an index finds.",
+        "Stability: experimental."
+      })
+  private @Nullable String key;
+
+  @Mixin private KeyEncoding keyEncoding;
+
+  @Option(
+      names = "--newest-first",
+      description = {
+        "With --key, read backwards from the latest event.",
+        "Stability: experimental."
+      })
+  private boolean newestFirst;
+
+  @Option(
       names = "--raw",
       description = "Print the stored bytes of values with a schema id, instead of JSON.")
   private boolean raw;
@@ -146,6 +166,7 @@ public final class ConsumeCommand extends ServerCommand {
   @Override
   public Integer call() throws InterruptedException {
     validateOptions();
+    byte[] keyBytes = validateKeyOptions();
     if (follow) {
       console().exitOnBrokenPipe();
     }
@@ -158,8 +179,12 @@ public final class ConsumeCommand extends ServerCommand {
       if (filter != null) {
         validateFilter(context);
       }
-      int exitCode =
-          group == null ? readTopic(context, printer) : readGroup(group, context, printer);
+      int exitCode;
+      if (keyBytes != null) {
+        exitCode = readKey(keyBytes, context, printer);
+      } else {
+        exitCode = group == null ? readTopic(context, printer) : readGroup(group, context, printer);
+      }
       printer.finish();
       return exitCode;
     }
@@ -254,6 +279,31 @@ public final class ConsumeCommand extends ServerCommand {
     }
   }
 
+  /** Returns the stored bytes of {@code --key}, or null without that option. */
+  private byte @Nullable [] validateKeyOptions() {
+    if (key == null) {
+      if (newestFirst || keyEncoding.isBase64()) {
+        throw CommandFailure.usage("--newest-first and --base64 require --key");
+      }
+      return null;
+    }
+    if (group != null || partition != null || lag) {
+      throw CommandFailure.usage("--key cannot be used with --group, --partition or --lag");
+    }
+    if (start instanceof ReadPosition.Offset || start instanceof ReadPosition.Last) {
+      throw CommandFailure.usage(
+          "with --key, --offset must be earliest, latest or a time; for the last events, use"
+              + " --newest-first and --count");
+    }
+    if (!(end instanceof ReadPosition.Latest || end instanceof ReadPosition.Timestamp)) {
+      throw CommandFailure.usage("with --key, --until must be latest or a time");
+    }
+    if (newestFirst && (follow || !(start instanceof ReadPosition.Earliest))) {
+      throw CommandFailure.usage("--newest-first cannot be used with --follow or --offset");
+    }
+    return keyEncoding.decode(key.getBytes(StandardCharsets.UTF_8));
+  }
+
   /** Has the server check the filter, which it would not see if there is nothing to read. */
   private void validateFilter(ReadContext context) {
     try {
@@ -263,6 +313,41 @@ public final class ConsumeCommand extends ServerCommand {
         throw e;
       }
     }
+  }
+
+  private int readKey(byte[] keyBytes, ReadContext context, Printer printer)
+      throws InterruptedException {
+    ReadRequest request =
+        request(context, MAX_FETCH_BYTES).withKey(keyBytes).withNewestFirst(newestFirst);
+    var loop =
+        new KeyConsumeLoop(
+            context.reader(), context.retrier(), printer, newestFirst ? "latest" : from());
+    if (follow) {
+      loop.follow(request);
+      return ExitCode.OK;
+    }
+    List<PartitionBounds> partitions = initialBounds(context);
+    Map<Integer, Long> endOffsets = new TreeMap<>();
+    for (PartitionBounds info : allHaveLeaders(partitions) ? partitions : awaitLeaders(context)) {
+      endOffsets.put(info.partition(), info.endOffset());
+      if (info.lastStableOffset() < info.endOffset()) {
+        console()
+            .printMessage(
+                "ottla: an open transaction may hide the newest events of partition "
+                    + info.partition());
+      }
+    }
+    loop.printExisting(request, endOffsets);
+    return ExitCode.OK;
+  }
+
+  /** Returns {@code --offset} as the parameter {@code from}, for a read of several partitions. */
+  private String from() {
+    return switch (start) {
+      case ReadPosition.Latest() -> "latest";
+      case ReadPosition.Timestamp(long timestampMs) -> Long.toString(timestampMs);
+      default -> "earliest";
+    };
   }
 
   private int readTopic(ReadContext context, Printer printer) throws InterruptedException {
@@ -403,12 +488,6 @@ public final class ConsumeCommand extends ServerCommand {
             printer,
             console(),
             GroupSession.MAX_HEARTBEAT_INTERVAL);
-    String from =
-        switch (start) {
-          case ReadPosition.Latest() -> "latest";
-          case ReadPosition.Timestamp(long timestampMs) -> Long.toString(timestampMs);
-          default -> "earliest";
-        };
     List<PartitionBounds> partitions = initialBounds(context);
     Map<Integer, Long> endOffsets =
         follow
@@ -420,7 +499,7 @@ public final class ConsumeCommand extends ServerCommand {
     Thread shutdownHook = Thread.ofPlatform().unstarted(() -> stop(loop, finished));
     Runtime.getRuntime().addShutdownHook(shutdownHook);
     try (var _ = lag ? new LagReporter(console(), groupLag(groupName, context)) : null) {
-      return loop.run(groupName, from, endOffsets) ? ExitCode.OK : ExitCode.NOT_COMMITTED;
+      return loop.run(groupName, from(), endOffsets) ? ExitCode.OK : ExitCode.NOT_COMMITTED;
     } finally {
 
       finished.countDown();
@@ -463,7 +542,8 @@ public final class ConsumeCommand extends ServerCommand {
 
   private ReadRequest request(ReadContext context, int maxBytes) {
     int maxEvents = Math.clamp(count, 1, MAX_FETCH_EVENTS);
-    return new ReadRequest(
-        clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT, filter, raw);
+    return new ReadRequest(clusterName(context), topic, maxEvents, maxBytes, POLL_TIMEOUT)
+        .withFilter(filter)
+        .withRaw(raw);
   }
 }

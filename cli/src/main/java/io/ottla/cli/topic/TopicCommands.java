@@ -31,7 +31,9 @@ import picocli.CommandLine.Parameters;
       TopicCommands.TopicDescribe.class,
       TopicCommands.TopicAlter.class,
       TopicCommands.TopicDelete.class,
-      TopicCommands.TopicDeleteEvents.class
+      TopicCommands.TopicDeleteEvents.class,
+      ErasureCommands.TopicErase.class,
+      ErasureCommands.TopicErasures.class
     })
 public final class TopicCommands {
   private TopicCommands() {}
@@ -39,6 +41,7 @@ public final class TopicCommands {
   /** Base class of the subcommands that operate on an existing topic. */
   abstract static class TopicSubcommand extends AdminCommand {
     @Parameters(
+        index = "0",
         paramLabel = "TOPIC",
         completionCandidates = Completions.Topics.class,
         description = "Topic name.")

@@ -1,0 +1,106 @@
+package io.ottla.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cli.Shell.Result;
+import io.ottla.cli.terminal.ExitCode;
+import java.io.IOException;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests reading and erasing by key against a fake server. */
+class KeyCommandsTest {
+  private static final String WAITING =
+      """
+      {"id":"e","topic":"t","state":"running","requested_at":"2026-01-01T00:00:00Z","completed_at":null,\
+      "key_count":1,"erased_events":2,"cancelled_jobs":0,"remaining_offsets":7,\
+      "waiting":[{"partition":1,"reason":"open_transaction"}]}\
+      """;
+  private static final String READ =
+      "GET /events?cluster=c1&topic=liked&key_base64=aw%3D%3D&max_events=100000&max_bytes=1048576"
+          + "&wait_ms=0&partition=all&from=earliest&cursors=true";
+
+  @AutoClose private Shell shell;
+
+  @BeforeEach
+  void start() throws IOException {
+    shell = new Shell();
+  }
+
+  @Test
+  void readContinuesPastAnEmptyPageAndEndsAlthoughEventsKeepArriving() {
+    String event = "{'topic':'liked','partition':0,'offset':N,'timestamp':0,'uid':'u','value':N}";
+    shell.server.stub(
+        "GET /topic/liked", 200, Shell.TOPIC.replace("\"leader\":null", "\"leader\":1"));
+    stubPage(READ, "'events':[],'scan_limit_reached':true,'cursor':'a'");
+    stubPage(READ + "&cursor=a", "'events':[" + event.replace("N", "1") + "],'cursor':'b'");
+    stubPage(READ + "&cursor=b", "'events':[" + event.replace("N", "2") + "],'cursor':'c'");
+
+    assertThat(shell.run("consume", "liked", "--key", "k")).isEqualTo(new Result(0, "1\n", ""));
+  }
+
+  private void stubPage(String request, String fields) {
+    shell.server.stub(request, 200, ("{'cluster':'c1'," + fields + "}").replace('\'', '"'));
+  }
+
+  @Test
+  void eraseWaitsAndReportsTheReason() {
+    String completed = WAITING.replace("running", "completed");
+    shell.server.stub("POST /topic/t/erasures", 202, WAITING);
+    shell.server.stub("GET /topic/t/erasures/e", 200, completed);
+
+    Result result = shell.run("topic", "erase", "t", "aw==", "--base64", "--force", "--json");
+
+    assertThat(shell.server.received().getFirst().body())
+        .isEqualTo("{\"keys_base64\":[\"aw==\"],\"force\":true}");
+    assertThat(result.err())
+        .contains(
+            "2 events erased, 7 offsets to examine; waiting in partition 1 (open_transaction)");
+    assertThat(result.out()).contains("\"state\":\"completed\"");
+  }
+
+  @Test
+  void fileOfKeysMayComeFromASpreadsheet() {
+    shell.server.stub("POST /topic/t/erasures", 202, WAITING);
+
+    Result result =
+        shell.runWithInput(
+            "", "\uFEFFk\r\n\r\né", "topic", "erase", "t", "--keys-file", "-", "--no-wait");
+
+    assertThat(result.exitCode()).isZero();
+    assertThat(shell.server.received().getFirst().body()).isEqualTo("{\"keys\":[\"k\",\"é\"]}");
+  }
+
+  @Test
+  void nothingIsErasedWithoutConsentOrWithTooManyKeys() {
+    Result declined = shell.runWithInput("012", "n\n", "topic", "erase", "t", "k");
+    Result tooMany =
+        shell.runWithInput("", "k\n".repeat(10_001), "topic", "erase", "t", "--keys-file", "-");
+
+    assertThat(declined.err()).contains("permanently erase the events of 1 key from t?");
+    assertThat(tooMany.exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(shell.server.received()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "topic erase t",
+        "topic erase t k --keys-file -",
+        "topic erase t --keys-file -",
+        "topic erase t ! --base64",
+        "topic erasures t --wait",
+        "consume t --key=",
+        "consume t --newest-first",
+        "consume t --key k --group g",
+        "consume t --key k --offset 5",
+        "consume t --key k --newest-first --follow"
+      })
+  void invalidCommandSendsNothing(String command) {
+    assertThat(shell.run(command.split(" ")).exitCode()).isEqualTo(ExitCode.USAGE);
+    assertThat(shell.server.received()).isEmpty();
+  }
+}
