@@ -289,3 +289,15 @@ var LimitDocument;
 
 /** @typedef {{limits: !Array<!LimitDocument>, unavailable_raft_groups: !Array<?>}} */
 var LimitList;
+
+/**
+ * @typedef {{id: string, state: string, requested_at: string, key_count: number, erased_events: number, cancelled_jobs: number,
+ *   remaining_offsets: ?number, waiting: !Array<{partition: number, reason: string}>}}
+ */
+var ErasureDocument;
+
+/** @typedef {{erasures: !Array<!ErasureDocument>}} */
+var ErasureList;
+
+/** @typedef {{key: (string|undefined), key_base64: (string|undefined)}} */
+var StoredKey;

@@ -56,11 +56,11 @@ export function headersOf(event) {
 }
 
 /** Fetches the event that `reference` identifies. If it was deleted, throws an error rather than returning the next event. */
-export async function fetchEvent(cluster, topic, reference, signal) {
+export async function fetchEvent(cluster, topic, reference, signal, raw = '') {
   const [partition, offset] = reference.split('-');
-  const { events } = await searchPage({ cluster, topic, filters: { partition, offset }, cursor: null, limit: 1 }, signal);
+  const { events } = await searchPage({ cluster, topic, filters: { partition, offset, raw }, cursor: null, limit: 1 }, signal);
   if (events.length === 0 || eventRef(events[0]) !== reference) {
-    throw new Error('There is no event at this offset. Retention or compaction may have removed it.');
+    throw new Error('There is no event at this offset. Retention, compaction or an erasure may have removed it.');
   }
   return events[0];
 }
@@ -79,6 +79,7 @@ export function EventDialog({ reference, cluster, topic, onClose }) {
 function Details({ event, cluster, topic }) {
   const [isSkipping, setSkipping] = useState(false);
   const due = headersOf(event).filter(({ name }) => name === 'ottla-due').at(-1)?.value ?? '';
+  const keyLink = link(['topic', cluster, topic], { key_of: eventRef(event) });
   const republish = () => {
     draft = event;
     navigate(['topic', cluster, topic, 'produce']);
@@ -89,7 +90,7 @@ function Details({ event, cluster, topic }) {
         ['Time', `${time(event.timestamp)} (${event.timestamp})`],
         ['UID', event.uid],
         /^\d{1,15}$/.test(due) && ['Due', time(Number(due))],
-        ['Key', h(Key, { event })],
+        ['Key', [h(Key, { event }), keyText(event) && [' ', h('a', { href: keyLink }, 'All events of this key')]]],
         ...headersOf(event).map((header) => [
           `Header ${header.name}`,
           header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`),

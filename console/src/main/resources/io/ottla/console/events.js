@@ -2,15 +2,17 @@
 
 import { get, pathOf } from './api.js';
 import { Chart } from './chart.js';
+import { EraseDialog } from './erasures.js';
 import { EventList, FilterErrors } from './event-list.js';
-import { EventDialog } from './event.js';
+import { EventDialog, fetchEvent, Key } from './event.js';
 import { number, time, withTimeZone } from './format.js';
-import { useLive } from './live.js';
+import { NO_POLLING, useLive } from './live.js';
+import { canOperate } from './permissions.js';
 import { h, useEffect, useMemo, useRef, useState } from './preact.js';
-import { updateQuery, useRoute } from './route.js';
+import { link, navigate, updateQuery, useRoute } from './route.js';
 import { exportEvents, searchPage } from './search.js';
 import { Tail } from './tail.js';
-import { ErrorNotice, Field, Notice, QueryCheckbox } from './ui.js';
+import { ErrorNotice, Field, Loaded, Notice, QueryCheckbox } from './ui.js';
 
 const FILTERS = ['key', 'text', 'filter', 'header', 'partition', 'offset', 'since', 'until'];
 const LABELS = {
@@ -33,8 +35,59 @@ const RANGES = [
   { value: '10080', label: 'Last 7 days' },
 ];
 
-/** The event browser. The URL parameter `tail` enables live tail, `expand` expands values, `event` opens an event, and the others are filters. */
+/** The event browser. The URL parameter `event` opens an event, and `key_of` selects the events that have the same key as one. */
 export function Events({ cluster, topic }) {
+  const { query } = useRoute();
+  return [
+    query.key_of ? h(EventsOfKey, { key: query.key_of, reference: query.key_of, cluster, topic }) : h(FilteredEvents, { cluster, topic }),
+    query.event && h(EventDialog, { key: query.event, reference: query.event, cluster, topic, onClose: () => updateQuery({ event: '' }) }),
+  ];
+}
+
+/**
+ * Returns the event that `reference` identifies, and its stored key: in Base64, and as text if it is printable.
+ *
+ * @return {!Promise<{event: ?, text: ?string, base64: string}>}
+ */
+async function fetchKey(cluster, topic, reference, signal) {
+  const [event, stored] = await Promise.all(['', 'true'].map((raw) => fetchEvent(cluster, topic, reference, signal, raw)));
+  if (!stored.key && !stored.key_base64) {
+    throw new Error('This event has no key.');
+  }
+  const base64 = stored.key_base64 ?? btoa(Array.from(new TextEncoder().encode(stored.key), (byte) => String.fromCharCode(byte)).join(''));
+  return { event, text: /^\P{Cc}+$/u.test(stored.key ?? '') ? stored.key : null, base64 };
+}
+
+/** The events of one key. The URL refers to one of them, so that the browser's history does not keep an erased key. */
+function EventsOfKey({ cluster, topic, reference }) {
+  const [isErasing, setErasing] = useState(false);
+  const live = useLive((signal) => fetchKey(cluster, topic, reference, signal), [reference], NO_POLLING);
+  return h(Loaded, { live }, ({ event, text, base64 }) => [
+    h(
+      'header',
+      { class: 'title' },
+      h('h2', null, 'Events of the key ', h(Key, { event })),
+      h(
+        'div',
+        { class: 'actions' },
+        h('a', { href: link(['topic', cluster, topic]) }, 'All keys'),
+        canOperate() && h('button', { type: 'button', class: 'danger', onClick: () => setErasing(true) }, 'Erase this key'),
+      ),
+    ),
+    h(SearchResults, { cluster, topic, filters: { key_base64: base64 } }),
+    isErasing &&
+      h(EraseDialog, {
+        cluster,
+        topic,
+        storedKey: text === null ? { key_base64: base64 } : { key: text },
+        onStarted: () => navigate(['topic', cluster, topic, 'erasures']),
+        onClose: () => setErasing(false),
+      }),
+  ]);
+}
+
+/** Searches or follows a topic. The URL parameter `tail` enables live tail, `expand` expands values, and the others are filters. */
+function FilteredEvents({ cluster, topic }) {
   const { query } = useRoute();
   const urlFilters = Object.fromEntries(FILTERS.map((name) => [name, query[name] ?? '']));
   const last = RANGES.find((range) => range.value === query.last)?.value ?? '';
@@ -57,7 +110,6 @@ export function Events({ cluster, topic }) {
           filter: filters.filter,
         })
       : h(SearchResults, { key: `found ${JSON.stringify(filters)}`, cluster, topic, filters }),
-    query.event && h(EventDialog, { key: query.event, reference: query.event, cluster, topic, onClose: () => updateQuery({ event: '' }) }),
   ];
 }
 

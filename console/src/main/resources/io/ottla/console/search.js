@@ -1,4 +1,4 @@
-/** Searches events with `GET /search`, or reads them starting at an offset. */
+/** Searches events with `GET /search`, or reads them by key or from an offset. */
 
 import { getEvents, send } from './api.js';
 import { parseEvents } from './json.js';
@@ -10,17 +10,28 @@ const MAX_CHARACTERS = 200_000_000;
  * Fetches the next page of search results.
  *
  * @param {{cluster: string, topic: string, filters: !Object<string, string>, cursor: (?string|undefined), limit: number}} search
+ *   the filter `key_base64` excludes all others
  * @param {!AbortSignal=} signal
  * @return {!Promise<!EventsResponse>} each event's `value` is raw JSON text
  */
 export async function searchPage(search, signal) {
+  if (search.filters.key_base64) {
+    return pageOfKey(search, signal);
+  }
   return search.filters.offset ? pageFrom(search, signal) : parseEvents(await page(search, signal));
 }
 
+/** Reads the next page of a key's events, newest first. Unlike a search, this also finds binary keys and those with a schema. */
+async function pageOfKey({ cluster, topic, filters: { key_base64 }, cursor, limit }, signal) {
+  const found = await getEvents('/events', { cluster, topic, key_base64, order: 'newest', cursor, max_events: limit }, signal);
+  const isAtEnd = found.events.length === 0 && !found.scan_limit_reached && !found.skipped;
+  return { ...found, next_cursor: isAtEnd ? null : found.cursor, scanned_events: found.events.length, remaining_events: null };
+}
+
 /** Reads the next page of one partition, ignoring all other filters except the filter expression. */
-async function pageFrom({ cluster, topic, filters: { partition, offset, filter }, cursor, limit }, signal) {
+async function pageFrom({ cluster, topic, filters: { partition, offset, filter, raw }, cursor, limit }, signal) {
   const from = Number(cursor ?? offset);
-  const query = { cluster, topic, partition, offset: from, filter, max_events: limit };
+  const query = { cluster, topic, partition, offset: from, filter, raw, max_events: limit };
   const found = await getEvents('/events', query, signal);
   const remaining = Math.max(0, found.last_stable_offset - found.next_offset);
   return {
@@ -51,7 +62,7 @@ export async function exportEvents(search, onProgress) {
   let cursor;
   let count = 0;
   do {
-    const found = parseEvents(await page({ ...search, cursor, limit: 1000 }));
+    const found = await searchPage({ ...search, cursor, limit: 1000 });
     for (const event of found.events) {
       const { value: text, ...rest } = event;
       const value = text?.replace(/[\r\n]+/g, ' '); // safe, because line breaks inside JSON strings are escaped

@@ -2,6 +2,7 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { DeleteSection } from './delete.js';
+import { Erasures } from './erasures.js';
 import { Events } from './events.js';
 import { bytes, duration, number, pluralize, retention, time } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
@@ -22,6 +23,7 @@ const TABS = [
   ['produce', 'Publish'],
   ['partitions', 'Partitions'],
   ['schema', 'Schema'],
+  ['erasures', 'Erasures'],
   ['settings', 'Settings'],
 ];
 
@@ -37,7 +39,7 @@ export function Topic({ cluster, name, tab = '' }) {
     h(Tabs, {
       label: `Topic ${name}`,
       base: ['topic', cluster, name],
-      tabs: TABS.filter(([path]) => path !== 'produce' || canProduce(cluster, name)),
+      tabs: TABS.filter(([path]) => (path !== 'produce' || canProduce(cluster, name)) && (path !== 'erasures' || canOperate())),
       current: tab,
     }),
     tab === '' && h(Events, { cluster, topic: name }),
@@ -48,6 +50,7 @@ export function Topic({ cluster, name, tab = '' }) {
       h(Traffic, { key: 'traffic', query: { cluster, topic: name } }),
     ],
     tab === 'schema' && h(TopicSchema, { cluster, name }),
+    tab === 'erasures' && canOperate() && h(Erasures, { cluster, topic: name }),
     tab === 'settings' && h(Settings, { cluster, name }),
   );
 }

@@ -1,0 +1,117 @@
+/** Erases the events of a key, and shows the erasures of a topic. The key is sent only in a request's body. */
+
+import { getAll, pathOf, sendJson } from './api.js';
+import { number } from './format.js';
+import { useAction, useLive } from './live.js';
+import { h, useState } from './preact.js';
+import { Table } from './table.js';
+import { Badge, Dialog, Field, Form, Loaded, Notice, RelativeTime, Section } from './ui.js';
+
+const REASONS = {
+  open_transaction: 'a transaction is open',
+  bucket_unavailable: 'the bucket is unavailable',
+  disk_full: 'the disk is full',
+  corrupt_batch: 'a batch is corrupt',
+  too_many_segments: 'the topic has too many segments',
+  interrupted: 'its leader or segments have just changed',
+  no_leader: 'it has no leader',
+};
+
+const COLUMNS = [
+  {
+    name: 'requested',
+    value: (erasure) => Date.parse(erasure.requested_at),
+    show: (erasure) => h(RelativeTime, { at: erasure.requested_at }),
+  },
+  { name: 'state', value: (erasure) => erasure.state, show: (erasure) => h(StateBadge, { erasure }) },
+  { name: 'keys', isMinor: true, isNumber: true, value: (erasure) => erasure.key_count, format: number },
+  { name: 'erased', title: 'erased events', isNumber: true, value: (erasure) => erasure.erased_events, format: number },
+  { name: 'jobs', title: 'cancelled jobs', isMinor: true, isNumber: true, value: (erasure) => erasure.cancelled_jobs, format: number },
+  {
+    name: 'remaining',
+    title: 'offsets to examine',
+    isMinor: true,
+    isNumber: true,
+    value: (erasure) => erasure.remaining_offsets,
+    format: number,
+  },
+  { name: 'id', isMinor: true, value: (erasure) => erasure.id, show: (erasure) => h('code', null, erasure.id) },
+];
+
+/** @param {{erasure: !ErasureDocument}} properties */
+function StateBadge({ erasure }) {
+  if (erasure.state === 'completed') {
+    return h(Badge, { tone: 'good', text: 'Completed' });
+  }
+  return h(Badge, erasure.waiting.length > 0 ? { tone: 'warning', text: 'Waiting' } : { tone: 'active', text: 'Running' });
+}
+
+/** Returns a sentence for each partition that holds up some erasure. */
+function waitsOf(erasures) {
+  const describe = ({ partition, reason }) => `Partition ${partition} is waiting, because ${REASONS[reason] ?? reason}.`;
+  return [...new Set(erasures.flatMap((erasure) => erasure.waiting.map(describe)))];
+}
+
+/** The erasures of a topic, with a button that starts one. */
+export function Erasures({ cluster, topic }) {
+  const [isOpen, setOpen] = useState(false);
+  const live = useLive((signal) => getAll(pathOf('topic', topic, 'erasures'), 'erasures', { cluster }, signal), [cluster, topic], 2000);
+  return [
+    h(
+      Section,
+      { title: 'Erasures by key', actions: h('button', { type: 'button', class: 'danger', onClick: () => setOpen(true) }, 'Erase a key') },
+      h(
+        'p',
+        { class: 'muted' },
+        'Experimental. Once an erasure is completed, no read returns the events. They leave the disks within the erasure deadline.',
+      ),
+      h(Loaded, { live }, ({ erasures }) => [
+        waitsOf(erasures).map((text) => h(Notice, { key: text, tone: 'warning' }, text)),
+        h(Table, {
+          label: 'Erasures',
+          columns: COLUMNS,
+          rows: erasures,
+          keyOf: (erasure) => erasure.id,
+          defaultSort: '-requested',
+          empty: 'No recent erasures.',
+        }),
+      ]),
+    ),
+    isOpen && h(EraseDialog, { cluster, topic, onStarted: live.reload, onClose: () => setOpen(false) }),
+  ];
+}
+
+/**
+ * Starts an erasure after the user has typed the topic's name.
+ *
+ * @param {{cluster: string, topic: string, storedKey: (!StoredKey|undefined), onStarted: function(): void, onClose: function(): void}}
+ *   properties `storedKey` prefills the form
+ */
+export function EraseDialog({ cluster, topic, storedKey, onStarted, onClose }) {
+  const [key, setKey] = useState(storedKey?.key_base64 ?? storedKey?.key ?? '');
+  const [isBase64, setBase64] = useState(Boolean(storedKey?.key_base64));
+  const [typed, setTyped] = useState('');
+  const [run, state] = useAction(async (force) => {
+    await sendJson('POST', pathOf('topic', topic, 'erasures'), { cluster, [isBase64 ? 'keys_base64' : 'keys']: [key], force });
+    onClose();
+    onStarted();
+  });
+  return h(
+    Dialog,
+    { title: `Erase a key from ${topic}`, onClose },
+    h(
+      Form,
+      { submitLabel: 'Erase events', kind: 'danger', run, state, isDisabled: key === '' || typed !== topic },
+      h('p', null, 'All existing events with this key will be erased from all partitions. This cannot be undone.'),
+      h(Field, { label: 'Key to erase', value: key, onInput: setKey }),
+      h(Field, {
+        label: 'Encoding',
+        options: ['Text', 'Base64'],
+        hint: 'Give a binary key, or one with a schema, as its stored bytes in Base64.',
+        value: isBase64 ? 'Base64' : 'Text',
+        onInput: (encoding) => setBase64(encoding === 'Base64'),
+      }),
+      h(Field, { label: `Type ${topic} to confirm`, value: typed, onInput: setTyped }),
+    ),
+  );
+}
