@@ -1,11 +1,8 @@
 # All customers share these resources. The key of every event is the customer's random id.
 topics:
-  # Names and addresses are published only here, so that a tombstone erases them.
+  # The latest profile of each customer.
   - name: customers
     cleanup_policy: compact
-    configs:
-      max.compaction.lag.ms: 86400000
-  # The provider's payloads can contain personal data too. A retention of 21 days erases them within 28.
   - name: payments
     retention_hours: 504
   # The retention must exceed the longest delay.
@@ -15,6 +12,9 @@ topics:
   - name: activity
     partitions: 3
     retention_hours: 504
+  # Requests to delete an account. They contain only its id.
+  - name: deletions
+    retention_hours: 720
 
 queues:
   - name: bookkeeping
@@ -26,6 +26,9 @@ queues:
     topics: [reminders]
     time_limit_ms: 60000
     owner: token:app # The owner may cancel and reschedule jobs.
+  - name: account-erasures
+    topics: [deletions]
+    time_limit_ms: 3600000
 
 incoming_webhooks:
   - name: stripe

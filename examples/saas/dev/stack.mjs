@@ -7,6 +7,7 @@ import http from 'node:http';
 import { Ottla } from 'ottla';
 import { startServer } from 'ottla/testing';
 import { createApp } from '../src/app.mjs';
+import { runEraser } from '../src/eraser.mjs';
 import { Tokens } from '../src/tokens.mjs';
 import { runWorkers } from '../src/workers.mjs';
 import { FakeServices } from './services.mjs';
@@ -19,6 +20,7 @@ const APP_GRANTS = [
   'produce:reminders',
   'consume:reminders@reminder-mails',
   'produce:activity',
+  'produce:deletions',
   'consume:activity@customer-*',
   'webhook:activity@customer-*',
 ];
@@ -29,7 +31,7 @@ const APP_GRANTS = [
  */
 export async function startStack(endpointUrl, serverOptions = []) {
   const site = await listen();
-  const { keys, keyFile, tokenFile, adminToken, appToken } = createCredentials();
+  const { keys, keyFile, tokenFile, adminToken, appToken, eraserToken } = createCredentials();
   const server = await startServer(
     '--config=ottla.yaml',
     `--token-file=${tokenFile}`,
@@ -48,7 +50,8 @@ export async function startStack(endpointUrl, serverOptions = []) {
   const services = new FakeServices(`${server.url}/ingest/stripe`, stripeSecret);
   site.server.on('request', createApp({ ottla, services, tokens: new Tokens(keys), eventsUrl: `${server.url}/events` }));
   const stop = new AbortController();
-  const workers = runWorkers(ottla, services, stop.signal);
+  const operator = new Ottla(server.url, { token: eraserToken });
+  const workers = Promise.all([runWorkers(ottla, services, stop.signal), runEraser(operator, stop.signal)]);
 
   async function close() {
     site.server.close().closeAllConnections();
@@ -74,7 +77,8 @@ function createCredentials() {
   const tokenFile = `${directory}/tokens.json`;
   const adminToken = createToken(tokenFile, 'admin', ['--role=admin']);
   const appToken = createToken(tokenFile, 'app', APP_GRANTS.map((grant) => `--grant=${grant}`));
-  return { keys, keyFile, tokenFile, adminToken, appToken };
+  const eraserToken = createToken(tokenFile, 'eraser', ['--role=operator']);
+  return { keys, keyFile, tokenFile, adminToken, appToken, eraserToken };
 }
 
 function createToken(tokenFile, name, options) {

@@ -36,7 +36,7 @@ export function createApp({ ottla, services, tokens, eventsUrl }) {
   app.put('/api/webhook', signedIn(async (id, { url }) => ({ secret: await customers.setWebhook(id, url) })));
   app.get('/api/webhook/attempts', signedIn((id) => customers.recentAttempts(id)));
   app.post('/api/webhook/resend', signedIn((id, { partition, offset }) => customers.resend(id, partition, offset)));
-  app.delete('/api/customer', signedIn((id) => customers.erase(id)));
+  app.delete('/api/customer', signedIn((id) => customers.delete(id)));
 
   app.use((error, _request, response, _next) => {
     if (INPUT_ERRORS.includes(error.status)) return response.status(error.status).json({ error: error.message });

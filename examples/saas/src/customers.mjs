@@ -8,7 +8,7 @@ const reminderOf = (id) => `trial-ends-${id}`;
 const webhookOf = (id) => `customer-${id}`;
 const filterOf = (id) => `key == ${JSON.stringify(id)}`;
 
-/** Returns an event for the customer's page and webhook. It must not contain personal data. */
+/** Returns an event for the customer's page and webhook. */
 export function activity(id, type, details) {
   return { topic: 'activity', key: id, value: { type, customer: id, ...details } };
 }
@@ -31,22 +31,25 @@ export class Customers {
     return id;
   }
 
-  /** Returns the latest profile, or null if the customer is unknown or erased. */
+  /** Returns the latest profile, or null if the customer is unknown or deleted. */
   async find(id) {
-    let profile = null;
     let page;
     do {
-      page = await this.#ottla.read('customers', { filter: filterOf(id), cursor: page?.cursor });
-      if (page.events.length > 0) profile = page.events.at(-1).value;
-    } while (page.events.length > 0 || page.scan_limit_reached);
-    return profile;
+      page = await this.#ottla.read('customers', { key: id, order: 'newest', maxEvents: 1, cursor: page?.cursor });
+    } while (page.events.length === 0 && (page.scan_limit_reached || page.skipped));
+    return page.events[0]?.value ?? null;
   }
 
-  /** The tombstone comes last, so that the customer can repeat a request that failed halfway. */
-  async erase(id) {
+  /**
+   * Closes the account at once with a tombstone, and queues the erasure of its events in the same transaction. That comes last, so that the
+   * customer can repeat a request that failed halfway.
+   */
+  async delete(id) {
     await this.#ottla.webhooks.delete(webhookOf(id), { force: true }).catch(ignore('queue_not_found'));
-    await this.cancelReminder(id);
-    await this.#ottla.publish('customers', { key: id, value: null });
+    await this.#ottla.transaction([
+      { topic: 'customers', key: id, value: null },
+      { topic: 'deletions', key: id, value: {} },
+    ]);
   }
 
   moveReminder(id, delayMs) {

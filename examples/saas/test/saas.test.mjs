@@ -205,20 +205,26 @@ test('the backend', async (suite) => {
     assert.deepEqual(csv.trim().split(/\s+/), ['customer,payments,cents', 'c1,2,4001']);
   });
 
-  await it("a deleted customer's address leaves the server's files, and others stay", async () => {
-    await admin.topics.alter('customers', { compression: 'none', configs: { 'max.compaction.lag.ms': 1000 } });
+  await it("a deleted customer's events leave all topics and the server's files, and those of others stay", async () => {
+    await admin.topics.alter('customers', { compression: 'none' });
+    const topics = ['payments', 'reminders', 'activity', 'customers'];
+    const countsOf = ({ id }) => Promise.all(topics.map(async (topic) => (await admin.read(topic, { key: id })).events.length));
     const grepStatus = ({ email }) => spawnSync('grep', ['-rqF', email, dataDirectory]).status;
     const ada = await signUp('Ada');
     const bob = await signUp('Bob');
     await ada.addWebhook();
+    for (const { id } of [ada, bob]) await services.charge(id, 1, { type: 'invoice.created' });
+    await until(async () => [...(await countsOf(ada)), ...(await countsOf(bob))].every((count) => count === 1));
     assert.equal(grepStatus(ada), 0);
 
     await ada.api('DELETE', '/customer');
 
     await assert.rejects(ada.api('GET', '/live'), { status: 401 });
     await assert.rejects(admin.webhooks.describe(`customer-${ada.id}`), { status: 404 });
-    assert.equal((await ada.reminder()).state, 'cancelled');
-    await until(async () => (await admin.request('GET', `/search?topic=customers&text=${ada.email}`)).events.length === 0);
+    await until(async () => (await countsOf(ada)).every((count) => count === 0));
+    await assert.rejects(ada.reminder(), { code: 'job_not_found' });
+    assert.deepEqual(await countsOf(bob), [1, 1, 1, 1]);
+    assert.equal((await bob.reminder()).state, 'scheduled');
     await until(() => sleep(2000).then(() => grepStatus(ada) === 1));
     await bob.api('GET', '/live');
   });
