@@ -329,6 +329,9 @@ public final class QueueModel implements Runnable {
         event.dueMs =
             nowMs + (ackType == AckType.RENEW ? rules.leaseMs() : isDelayed ? delayMs : 0);
         event.deliveries = targetsDeadLetters ? 0 : event.deliveries - (isUncounted ? 1 : 0);
+        if (targetsDeadLetters && event.equals(isolated)) {
+          isolated = null; // A retried take can give the redriven event its earlier lease id.
+        }
       }
     }
     long settled =

@@ -74,7 +74,7 @@ class QueueModelTest {
           """
           completeness ~ QueueUpdate ~ range -> undoDelivery(range, 0) ~ range -> {}
           exclusion    ~ QueueUpdate ~ nowMs + rules.leaseMs() ~ nowMs + rules.leaseMs() / 2
-          finality     ~ QueueUpdate ~ state.accepted += range.count() ~ requeue(range, 1, 0)
+          finality     ~ QueueUpdate ~ state.accepted += range.count() ~ undoDelivery(range, 0)
           ownership    ~ QueueUpdate ~ else if (range.lease() == ack.lease() ~ else if (true
           deliveries   ~ QueueUpdate ~ range.deliveries() >= rules ~ range.deliveries() > rules
           repetition   ~ QueueUpdate ~ repeatTake(); ~ ;
