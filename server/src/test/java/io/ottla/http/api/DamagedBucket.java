@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -117,6 +119,26 @@ final class DamagedBucket {
           archiverOf(server).requestSnapshot(group.number());
           assertThat(group.localLeader().orElseThrow().partitions())
               .allMatch(partition -> partition.obsoleteBytes() == 0);
+        });
+  }
+
+  /**
+   * Waits until a restore point has a snapshot with all entries of the topic's group. No earlier
+   * request for a snapshot can then cause another restore point.
+   */
+  static void awaitIdleBackup(EmbeddedDeployment server, TieredTopic topic) {
+    int group = groupOf(server, topic).number();
+    TieredTopic.eventually(
+        () -> {
+          archiverOf(server).requestSnapshot(group);
+          if (!(archiverOf(server).backUpNow(false)
+              instanceof ServiceResult.Ok<RestorePoint>(RestorePoint point))) {
+            throw new AssertionError("the backup has failed");
+          }
+          assertThat(point.groups())
+              .filteredOn(cut -> cut.group() == group)
+              .singleElement()
+              .matches(cut -> cut.snapshot().index() == cut.index());
         });
   }
 

@@ -55,11 +55,9 @@ class UnavailableRangeTest {
     server.close();
   }
 
-  /**
-   * First ends the pending round, whose restore point could otherwise arrive after the deletions.
-   */
+  /** A restore point that arrives after the deletions would hide them from the cluster. */
   private void emptyBucket() throws IOException {
-    backUp(api, "").ok(200);
+    DamagedBucket.awaitIdleBackup(server, topic);
     bucket.empty();
   }
 
