@@ -7,9 +7,12 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.server.AttackSocket.Response;
+import io.ottla.http.wire.body.BodyReader;
 import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.memory.MemoryBudget;
@@ -21,17 +24,22 @@ import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that no owner, and no client without one, can take all memory or all connections. */
 class OwnerSharingTest {
@@ -92,6 +100,8 @@ class OwnerSharingTest {
           request.streamLimit().beginStream();
           return waits.handle(request);
         };
+    BodyHandler buffersMuch =
+        new BodyHandler.Buffered(_ -> Reply.noContent(), BodyReader.MAX_BODY_BYTES);
     var security =
         new HttpServer.Security(
             AuthenticatorChain.of(List.of(new AnyToken()), Optional.empty()),
@@ -112,6 +122,8 @@ class OwnerSharingTest {
         new RouteTable(
             List.of(
                 Route.of("POST", "/small", _ -> Reply.noContent()).requires(Action.PRODUCE),
+                Route.of("POST", "/batch", Map.of(MediaType.JSON, buffersMuch))
+                    .requires(Action.PRODUCE),
                 Route.of("POST", "/read", _ -> Reply.noContent()).requires(Action.READ),
                 Route.of("POST", "/wait", waits).requires(Action.READ),
                 Route.of("POST", "/poll", waits).requires(Action.PRODUCE),
@@ -166,6 +178,32 @@ class OwnerSharingTest {
       Response response = connect().exchange(post("other", "/small", "x".repeat(LARGE_BYTES)));
       assertThat(response.status()).isEqualTo(204);
     }
+  }
+
+  /** Its length is unknown, and its decoder has a part of the same memory. */
+  @ParameterizedTest
+  @CsvSource({"5, 204", "15, 413"})
+  void compressedBodyIsAcceptedOrTooLargeForAnIdleServer(int mebibytes, int status)
+      throws IOException {
+    var body = new ByteArrayOutputStream();
+    try (var gzip = new GZIPOutputStream(body)) {
+      gzip.write(new byte[mebibytes << 20]);
+    }
+    var request = new ByteArrayOutputStream();
+    request.write(
+        """
+        POST /batch HTTP/1.1\r
+        Host: localhost\r
+        Authorization: Bearer owner\r
+        Content-Encoding: gzip\r
+        Content-Length: %d\r
+        \r
+        """
+            .formatted(body.size())
+            .getBytes(US_ASCII));
+    body.writeTo(request);
+
+    assertThat(connect().exchange(request.toByteArray()).status()).isEqualTo(status);
   }
 
   @Test

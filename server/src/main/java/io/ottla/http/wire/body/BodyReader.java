@@ -3,6 +3,7 @@ package io.ottla.http.wire.body;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.connection.ClientMemory;
+import io.ottla.platform.memory.MemoryPool;
 import java.util.Arrays;
 
 /**
@@ -55,8 +56,7 @@ public final class BodyReader implements AutoCloseable {
    *     (400)
    */
   public void read(StreamingRequestBody body, int limitBytes) throws ProblemException {
-    int maxBytes =
-        (int) Math.min(limitBytes, INITIAL_BUFFER_BYTES + memory.requestPool().limitBytes() - 1);
+    int maxBytes = maxBytes(limitBytes);
     long contentLength = body.contentLength();
     if (contentLength > maxBytes) {
       throw tooLarge(maxBytes);
@@ -76,6 +76,7 @@ public final class BodyReader implements AutoCloseable {
         // Check for the end before growing, because the buffer usually fits the body exactly.
         bytesRead = body.read(lookahead, 0, 1);
         if (bytesRead > 0) {
+          maxBytes = maxBytes(limitBytes);
           grow(contentLength, maxBytes);
           bytes[lengthBytes++] = lookahead[0];
         }
@@ -86,12 +87,21 @@ public final class BodyReader implements AutoCloseable {
     }
   }
 
+  /** Returns the largest body that fits beside the rest of its request, such as its decoder. */
+  private int maxBytes(int limitBytes) {
+    MemoryPool pool = memory.requestPool();
+    long availableBytes = pool.limitBytes() - (pool.reservedBytes() - reservedBytes);
+    return (int) Math.min(limitBytes, INITIAL_BUFFER_BYTES + availableBytes);
+  }
+
   private void grow(long contentLength, int maxBytes) throws ProblemException {
-    int newCapacity =
-        Math.min(Math.max(INITIAL_BUFFER_BYTES, GROWTH_FACTOR * bytes.length), maxBytes + 1);
-    if (contentLength > lengthBytes) {
-      newCapacity = (int) Math.min(newCapacity, contentLength);
+    if (lengthBytes >= maxBytes) {
+      throw tooLarge(maxBytes);
     }
+    int grownBytes = Math.max(INITIAL_BUFFER_BYTES, GROWTH_FACTOR * bytes.length);
+    // Unused capacity stays reserved until the request ends, so it must not grow with the body.
+    long neededCapacity = contentLength > lengthBytes ? contentLength : bytes.length + MIB;
+    int newCapacity = (int) Math.min(Math.min(grownBytes, neededCapacity), maxBytes);
     long neededBytes = Math.max(0, newCapacity - INITIAL_BUFFER_BYTES);
     if (!memory.reserveBody(neededBytes - reservedBytes)) {
       throw ProblemException.overloaded();
