@@ -3,6 +3,7 @@ package io.ottla.service.queue;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
+import com.google.common.collect.Lists;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
@@ -49,10 +50,11 @@ final class WaitingWorkers {
   /** The workers of a queue can have different partitions, as those of Kafka's brokers do. */
   private record Key(ServingCluster cluster, Queue queue, List<QueueKey> partitions) {
     static Key of(ServedQueue served) {
+      // Each waiting worker holds a key, so it must not copy the list.
       return new Key(
           served.cluster(),
           served.queue(),
-          served.partitions().stream().map(QueuePartition::key).toList());
+          Lists.transform(served.partitions(), QueuePartition::key));
     }
   }
 

@@ -5,6 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.state.metadata.Queue;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -75,6 +78,22 @@ class IdleWorkersTest {
 
     assertThat(poll.join().get("lease_ms").asInt()).isEqualTo(123_000);
     assertThat(poll.join().at("/events/0/delivery").asInt()).isOne();
+  }
+
+  /** Each waiting take holds a view, so their memory would grow with workers times partitions. */
+  @Test
+  void viewsOfAQueueShareTheirPartitionsUntilItsTopicChanges() {
+    createQueue();
+    ServingCluster cluster = deployment.deployment().onlineClusters().getFirst();
+    Queue definition = cluster.view().queue(queue.name()).orElseThrow();
+    ServedQueue served = ServedQueue.of(cluster, definition, _ -> true);
+
+    assertThat(ServedQueue.of(cluster, definition, _ -> true).partitions())
+        .isSameAs(served.partitions());
+
+    queue.send("PATCH", "/topic/$", "{'partitions':7}").ok(200);
+
+    assertThat(ServedQueue.of(cluster, definition, _ -> true).partitions()).hasSize(7);
   }
 
   @Test
