@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,11 @@ public final class Tokens {
 
   private final TokenFile file;
   private final InstantSource clock;
+
+  /**
+   * PBKDF2 never yields, so concurrent requests could occupy the carriers of all virtual threads.
+   */
+  private final Semaphore derivationPermit = new Semaphore(1, true);
 
   /** Replicates changes to the other nodes; null in a single-node deployment. */
   private volatile @Nullable TokenReplicator replicator;
@@ -126,9 +132,7 @@ public final class Tokens {
             secret.id(),
             name,
             HexFormat.of().formatHex(secret.hash()),
-            Arrays.stream(ScramMechanism.values())
-                .map(mechanism -> ScramVerifier.of(mechanism, name, secret.reveal()))
-                .toList(),
+            verifiersOf(name, secret),
             permissions,
             limits,
             now,
@@ -137,6 +141,17 @@ public final class Tokens {
     update(current -> withToken(current, token, now));
     audit.succeed();
     return new CreatedToken(token, secret);
+  }
+
+  private List<ScramVerifier> verifiersOf(String name, Secret secret) {
+    derivationPermit.acquireUninterruptibly();
+    try {
+      return Arrays.stream(ScramMechanism.values())
+          .map(mechanism -> ScramVerifier.of(mechanism, name, secret.reveal()))
+          .toList();
+    } finally {
+      derivationPermit.release();
+    }
   }
 
   /**
