@@ -114,9 +114,8 @@ final class CommandTree {
       }
       root.addSubcommand(name, command);
     }
-    if (firstArgument.equals("work")) {
-      root.setExpandAtFiles(false); // the worker command may be "curl -d @file"
-    }
+    // Only a webhook's headers need argument files. Elsewhere, a key may be "@alice".
+    root.setExpandAtFiles(firstArgument.equals("webhook"));
     ErrorReporter errorReporter = new ErrorReporter(console);
     root.setExecutionExceptionHandler(errorReporter);
     root.setParameterExceptionHandler(errorReporter);

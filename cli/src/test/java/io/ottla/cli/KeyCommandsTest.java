@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cli.Shell.Result;
 import io.ottla.cli.terminal.ExitCode;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -60,6 +63,16 @@ class KeyCommandsTest {
         .contains(
             "2 events erased, 7 offsets to examine; waiting in partition 1 (open_transaction)");
     assertThat(result.out()).contains("\"state\":\"completed\"");
+  }
+
+  @Test
+  void keyThatLooksLikeAnArgumentFileIsNotExpanded(@TempDir Path directory) throws IOException {
+    shell.server.stub("POST /topic/t/erasures", 202, WAITING);
+    String key = "@" + Files.writeString(directory.resolve("alice"), "bob");
+
+    shell.run("topic", "erase", "t", key, "--no-wait");
+
+    assertThat(shell.server.received().getFirst().body()).contains(key).doesNotContain("bob");
   }
 
   @Test
