@@ -24,8 +24,19 @@ public final class Candidates {
    * The offsets {@code [fromOffset, toOffset)}, which must be read. Immutable.
    *
    * @param isIndexed whether the index has selected them, as opposed to not covering them
+   * @param gapEndOffset the reader will not need the offsets {@code [toOffset, gapEndOffset)}. That
+   *     gap is empty unless the range is indexed
    */
-  public record Range(long fromOffset, long toOffset, boolean isIndexed) {
+  public record Range(long fromOffset, long toOffset, boolean isIndexed, long gapEndOffset) {
+    /** Creates a range without a known gap after it. */
+    public Range(long fromOffset, long toOffset, boolean isIndexed) {
+      this(fromOffset, toOffset, isIndexed, toOffset);
+    }
+
+    public Range withFromOffset(long offset) {
+      return new Range(offset, toOffset, isIndexed, gapEndOffset);
+    }
+
     public boolean isEmpty() {
       return fromOffset == toOffset;
     }
@@ -51,9 +62,12 @@ public final class Candidates {
       return new Range(fromOffset, end, false);
     }
     List<Long> offsets = offsetsIn(fromOffset, end);
-    return offsets.isEmpty()
-        ? new Range(end, end, true)
-        : new Range(offsets.getFirst(), lastAdjacent(offsets) + 1, true);
+    if (offsets.isEmpty()) {
+      return new Range(end, end, true);
+    }
+    long gapOffset = lastAdjacent(offsets) + 1;
+    List<Long> later = offsetsIn(gapOffset, end);
+    return new Range(offsets.getFirst(), gapOffset, true, later.isEmpty() ? end : later.getFirst());
   }
 
   /** Like {@link #first}, but from the end of the range towards its start. */
@@ -68,7 +82,7 @@ public final class Candidates {
     List<Long> offsets = offsetsIn(start, toOffset).reversed();
     return offsets.isEmpty()
         ? new Range(start, start, true)
-        : new Range(lastAdjacent(offsets), offsets.getFirst() + 1, true);
+        : new Range(lastAdjacent(offsets), offsets.getFirst() + 1, true, Long.MAX_VALUE);
   }
 
   private List<Long> offsetsIn(long fromOffset, long toOffset) {

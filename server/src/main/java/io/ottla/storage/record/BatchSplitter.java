@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>A batch is checked as a whole before any part of it is returned. The result depends only on
- *       its bytes, so all replicas agree on whether it is corrupt.
+ *       its bytes, so all replicas agree on whether it is corrupt. Only {@link #prefixOf} leaves
+ *       that to its caller.
  *   <li>A thread decompresses more than {@link BatchPart#MAX_HEAP_BYTES} only while it holds a
  *       slot, which is a reservation of twice {@link DecodedSize#MAX_BYTES}. It only computes until
  *       it releases the slot, so any thread may wait for one, including an apply thread.
@@ -95,6 +96,28 @@ final class BatchSplitter {
     return splitAndReleaseSlot(batch);
   }
 
+  /**
+   * Returns the records below an offset within the batch as one part, and decompresses little more
+   * than those. Never blocks.
+   *
+   * @return null if the batch must be split as a whole instead
+   */
+  static @Nullable Content prefixOf(RecordBatch batch, long endOffset) {
+    if (batch.compression() != Compression.GZIP
+        || CACHE.getIfPresent(batch.storedChecksum()) != null) {
+      return null;
+    }
+    var finder = new PrefixFinder(endOffset - batch.baseOffset());
+    try {
+      var buffer = new GrowableBuffer(0, BatchPart.MAX_HEAP_BYTES);
+      GzipCodec.INSTANCE.decompressUntil(batch.payload(), buffer, finder::find);
+      Content prefix = finder.prefix();
+      return prefix != null && findParts(batch, prefix).size() == 1 ? prefix : null;
+    } catch (CorruptBatchException e) {
+      return null; // Splitting distinguishes a large batch from a corrupt one.
+    }
+  }
+
   static ReentrantLock slotOf(RecordBatch batch) {
     return SLOTS.get(Math.floorMod(batch.storedChecksum(), SLOTS.size()));
   }
@@ -143,13 +166,18 @@ final class BatchSplitter {
     }
   }
 
-  /** Checks all records, and returns at least one part. The parts are views of the input. */
   private static List<Content> findParts(RecordBatch batch, ByteBuffer uncompressed)
       throws CorruptBatchException {
     long offsetCount = batch.nextOffset() - batch.baseOffset();
-    var whole = new Content(0, offsetCount, batch.recordCount(), uncompressed);
-    var records = new RecordScanner(batch, whole, batch.nextOffset());
-    records.checkRecordCount(batch.recordCount());
+    return findParts(batch, new Content(0, offsetCount, batch.recordCount(), uncompressed));
+  }
+
+  /** Checks all records, and returns at least one part. The parts are views of the input. */
+  private static List<Content> findParts(RecordBatch batch, Content whole)
+      throws CorruptBatchException {
+    ByteBuffer uncompressed = whole.bytes();
+    var records = new RecordScanner(batch, whole, batch.baseOffset() + whole.endDelta());
+    records.checkRecordCount(whole.recordCount());
     List<Content> parts = new ArrayList<>(1);
     int firstDelta = 0;
     int partStart = 0;
@@ -180,7 +208,7 @@ final class BatchSplitter {
           uncompressed.remaining() - position + " unexpected bytes after the last record");
     }
     ByteBuffer bytes = uncompressed.slice(partStart, position - partStart);
-    parts.add(new Content(firstDelta, offsetCount, partRecords, bytes));
+    parts.add(new Content(firstDelta, whole.endDelta(), partRecords, bytes));
     return parts;
   }
 

@@ -14,6 +14,12 @@ enum GzipCodec implements Codec {
 
   private static final int CHUNK_BYTES = 16 * 1024;
 
+  /** Decides from the output so far whether it is sufficient. */
+  @FunctionalInterface
+  interface StopCondition {
+    boolean isMet(ByteBuffer output) throws CorruptBatchException;
+  }
+
   @Override
   public void compress(byte[] source, int start, int length, GrowableBuffer target) {
     try (GZIPOutputStream gzip = new BestSpeedGzipStream(target)) {
@@ -25,6 +31,12 @@ enum GzipCodec implements Codec {
 
   @Override
   public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
+    decompressUntil(source, target, _ -> false);
+  }
+
+  /** Like {@link #decompress(ByteBuffer, GrowableBuffer)}, but may leave the rest unchecked. */
+  void decompressUntil(ByteBuffer source, GrowableBuffer target, StopCondition condition)
+      throws CorruptBatchException {
     byte[] compressed = new byte[source.remaining()];
     source.get(source.position(), compressed);
     target.reserve(Math.min(target.remainingBytes(), compressed.length * 4 + 64));
@@ -33,6 +45,9 @@ enum GzipCodec implements Codec {
       for (int count = gzip.read(chunk); count >= 0; count = gzip.read(chunk)) {
         target.checkLimit(count);
         target.append(chunk, 0, count);
+        if (condition.isMet(target.view())) {
+          return;
+        }
       }
     } catch (CorruptBatchException e) {
       throw e;

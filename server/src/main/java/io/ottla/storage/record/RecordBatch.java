@@ -155,6 +155,20 @@ public final class RecordBatch {
     return select(BatchSplitter.trySplit(this), offset);
   }
 
+  /**
+   * Like {@link #tryPartAt}, for a caller that needs no record from {@code endOffset} on. The part
+   * may end there, and the rest of the batch is then neither decompressed nor checked. The batch
+   * must therefore have been decoded before, as one that an index covers has.
+   *
+   * @param endOffset greater than {@code offset} and than the base offset
+   */
+  public BatchPart tryPartAt(long offset, long endOffset)
+      throws CorruptBatchException, DecompressionBusyException {
+    BatchPart.Content prefix =
+        endOffset < nextOffset() ? BatchSplitter.prefixOf(this, endOffset) : null;
+    return prefix == null ? tryPartAt(offset) : new BatchPart(this, prefix);
+  }
+
   private BatchPart select(List<BatchPart.Content> parts, long offset) {
     int index = 0;
     while (index < parts.size() - 1 && offset >= baseOffset() + parts.get(index).endDelta()) {

@@ -161,7 +161,7 @@ final class KeySearch {
     skipTo(range.toOffset());
     while (true) {
       long startOffset = Math.max(range.fromOffset(), toOffset - span);
-      CandidateRecords read = read(new Range(startOffset, toOffset, range.isIndexed()));
+      CandidateRecords read = read(range.withFromOffset(startOffset));
       if (read == null) {
         return null;
       }

@@ -40,7 +40,7 @@ public record CandidateRecords(
 
   /**
    * Reads from the start of a non-empty range, and covers at least that offset. The result extends
-   * to whole parts of batches, which may reach beyond the range.
+   * to parts of batches, which may reach beyond the range.
    *
    * @param keys the keys to keep, or empty for all records
    * @return empty if the replica no longer has the offset
@@ -123,7 +123,9 @@ public record CandidateRecords(
           fromOffset = Math.min(fromOffset, batch.baseOffset());
           toOffset = batch.nextOffset();
         } else {
-          add(batch.tryPartAt(toOffset));
+          // A batch with further candidates is decoded whole, since each would repeat the prefix.
+          boolean isLastRead = range.gapEndOffset() >= batch.nextOffset();
+          add(batch.tryPartAt(toOffset, isLastRead ? range.toOffset() : batch.nextOffset()));
         }
       }
     }
