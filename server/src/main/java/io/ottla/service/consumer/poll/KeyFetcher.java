@@ -45,6 +45,12 @@ final class KeyFetcher {
   private static final Comparator<Head> OLDEST_FIRST =
       Comparator.comparingLong(Head::timeMs).thenComparingInt(head -> head.search().partition());
 
+  /**
+   * The heap that the searches of a response share for their next records. Without those, a key
+   * that alternates between partitions would decode a batch for each event.
+   */
+  private static final long MAX_SHRUNK_BYTES = 1024 * 1024;
+
   private final ServingCluster cluster;
   private final BatchReader batchReader;
   private final KeyOrder order;
@@ -120,7 +126,7 @@ final class KeyFetcher {
     /** The leaders of the last round that ended for a confirmation, or empty. */
     private List<Leader> confirmed = List.of();
 
-    /** The only search that keeps its records, which bounds the memory. */
+    /** The only search that may retain a batch, which bounds the memory. */
     private @Nullable KeySearch buffering;
 
     Response(PollFetcher fetcher, Topic topic) {
@@ -248,7 +254,7 @@ final class KeyFetcher {
         search.release();
       } else if (buffering != search) {
         if (buffering != null) {
-          buffering.release();
+          buffering.shrink(MAX_SHRUNK_BYTES / topic.partitions());
         }
         buffering = search;
       }

@@ -37,6 +37,9 @@ final class KeySearch {
   /** The records at the current end of the range, unless they have been released. */
   private @Nullable CandidateRecords records;
 
+  /** Whether {@link #records} are copies that {@link #shrink} has made. */
+  private boolean isShrunk;
+
   /** The event that {@link #peek} has found, unless it has been consumed or released. */
   private @Nullable StoredRecord peeked;
 
@@ -99,6 +102,7 @@ final class KeySearch {
         records = null;
         current = isBackward() ? readBackward() : readForward();
         records = current;
+        isShrunk = false;
       }
       if (current != null) {
         List<StoredRecord> remaining = current.between(fromOffset, toOffset);
@@ -132,6 +136,15 @@ final class KeySearch {
   void release() {
     peeked = null;
     records = null;
+  }
+
+  /** Frees the batch that has been read, but keeps as many of the next records as fit the limit. */
+  void shrink(long maxHeapBytes) {
+    if (records != null && !isShrunk) {
+      peeked = null;
+      records = records.detach(fromOffset, toOffset, maxHeapBytes, isBackward());
+      isShrunk = true;
+    }
   }
 
   private void skipTo(long position) {

@@ -93,6 +93,30 @@ public record CandidateRecords(
     return records.subList(indexOf(from), indexOf(to));
   }
 
+  /**
+   * Returns copies of the first records of {@code [from, to)}, which do not retain their batch.
+   *
+   * @param maxHeapBytes the limit on the estimated size of the result, which may cover no offset
+   * @param isBackward whether the first records are those with the highest offsets
+   */
+  public CandidateRecords detach(long from, long to, long maxHeapBytes, boolean isBackward) {
+    List<StoredRecord> remaining = between(from, to);
+    List<StoredRecord> copies = new ArrayList<>();
+    long coveredFrom = Math.max(from, fromOffset);
+    long coveredTo = Math.min(to, toOffset);
+    long heapBytes = 0;
+    for (StoredRecord record : isBackward ? remaining.reversed() : remaining) {
+      heapBytes += BatchPart.RECORD_HEAP_BYTES + RecordCollector.heapBytes(record);
+      if (heapBytes > maxHeapBytes) {
+        coveredFrom = isBackward ? record.offset() + 1 : coveredFrom;
+        coveredTo = isBackward ? coveredTo : record.offset();
+        break;
+      }
+      copies.add(record.detach());
+    }
+    return new CandidateRecords(coveredFrom, coveredTo, isBackward ? copies.reversed() : copies, 0);
+  }
+
   private int indexOf(long offset) {
     var probe = new StoredRecord(offset, 0, null, null, List.of());
     int found =
