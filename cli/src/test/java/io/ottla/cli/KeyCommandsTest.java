@@ -23,7 +23,7 @@ class KeyCommandsTest {
       "waiting":[{"partition":1,"reason":"open_transaction"}]}\
       """;
   private static final String READ =
-      "GET /events?cluster=c1&topic=liked&key_base64=aw%3D%3D&max_events=100000&max_bytes=1048576"
+      "GET /events?cluster=c1&topic=liked&key=k&max_events=100000&max_bytes=1048576"
           + "&wait_ms=0&partition=all&from=earliest&cursors=true";
 
   @AutoClose private Shell shell;
@@ -43,6 +43,16 @@ class KeyCommandsTest {
     stubPage(READ + "&cursor=b", "'events':[" + event.replace("N", "2") + "],'cursor':'c'");
 
     assertThat(shell.run("consume", "liked", "--key", "k")).isEqualTo(new Result(0, "1\n", ""));
+  }
+
+  @Test
+  void readSendsStoredBytesOnlyWithTheBase64Option() {
+    shell.server.stub(
+        "GET /topic/liked", 200, Shell.TOPIC.replace("\"leader\":null", "\"leader\":1"));
+    stubPage(READ.replace("key=k", "key_base64=aw%3D%3D"), "'events':[],'cursor':'a'");
+
+    assertThat(shell.run("consume", "liked", "--key", "aw==", "--base64"))
+        .isEqualTo(new Result(0, "", ""));
   }
 
   private void stubPage(String request, String fields) {

@@ -317,8 +317,11 @@ public final class ConsumeCommand extends ServerCommand {
 
   private int readKey(byte[] keyBytes, ReadContext context, Printer printer)
       throws InterruptedException {
+    ReadRequest ofAllKeys = request(context, MAX_FETCH_BYTES).withNewestFirst(newestFirst);
     ReadRequest request =
-        request(context, MAX_FETCH_BYTES).withKey(keyBytes).withNewestFirst(newestFirst);
+        keyEncoding.isBase64()
+            ? ofAllKeys.withKey(keyBytes)
+            : ofAllKeys.withKey(new String(keyBytes, StandardCharsets.UTF_8));
     var loop =
         new KeyConsumeLoop(
             context.reader(), context.retrier(), printer, newestFirst ? "latest" : from());

@@ -4,6 +4,7 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.cluster.api.ErasureStatus;
+import io.ottla.cluster.api.TextKeys;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
@@ -30,9 +31,6 @@ import java.util.UUID;
 public final class ErasureRoutes {
   private static final Paging PAGING = new Paging("erasures");
   private static final int MAX_DELAYS = 10;
-
-  /** Starts each key that has a schema. A raw read returns such a key as text if it is UTF-8. */
-  private static final String MAGIC_BYTE = "\0";
 
   private final Services services;
 
@@ -90,7 +88,7 @@ public final class ErasureRoutes {
             fields.text("cluster"),
             request.pathParameter(0),
             parseKeys(fields),
-            fields.texts("keys").stream().anyMatch(key -> !key.startsWith(MAGIC_BYTE)),
+            fields.texts("keys").stream().anyMatch(TextKeys::isPlain),
             fields.bool("force").orElse(false));
     return Reply.json(202, ErasureJson.of(orProblem(services.erasures().start(erasure))));
   }

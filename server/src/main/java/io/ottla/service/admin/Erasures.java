@@ -3,6 +3,7 @@ package io.ottla.service.admin;
 import io.ottla.cluster.api.EndOffsets;
 import io.ottla.cluster.api.ErasureStatus;
 import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.TextKeys;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.ResolvedTopic;
@@ -87,17 +88,9 @@ public final class Erasures {
       return ServiceResult.rejected(cluster.staleViewError());
     }
     if (request.hasPlainTextKey()
-        && topic
-            .config()
-            .schemaValidation()
-            .validatesKeys(cluster.view().schemas(), topic.name())) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
-              "keys",
-              "topic "
-                  + topic.name()
-                  + " encodes its keys with a schema, so a text key would not match:"
-                  + " give the stored bytes in Base64, as a read with raw=true returns them"));
+        && TextKeys.validate(cluster.view(), topic, "keys")
+            instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+      return ServiceResult.rejected(error);
     }
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     if (!Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), deadlineNanos)) {

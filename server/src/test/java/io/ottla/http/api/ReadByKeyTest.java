@@ -3,16 +3,32 @@ package io.ottla.http.api;
 import static io.ottla.http.api.KeyedTopic.valuesOf;
 import static io.ottla.testkit.Api.parse;
 import static io.ottla.testkit.Api.urlEncode;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.management.ThreadMXBean;
 import io.ottla.content.schema.WireFormat;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.service.consumer.poll.KeyOrder;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
+import io.ottla.service.consumer.poll.PollTopic.TopicRequest;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.state.group.model.StartFrom;
+import io.ottla.storage.record.StoredRecord;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LineStream;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -194,6 +210,83 @@ class ReadByKeyTest {
     assertThat(topic.values("partition=all&filter=" + urlEncode("key == 'a'"))).containsExactly(50);
     assertThat(topic.values("key_base64=" + urlEncode(framed))).containsExactly(50);
     assertThat(topic.values("key=a")).isEmpty();
+  }
+
+  @Test
+  void textKeyIsRejectedOnceKeysHaveASchema() {
+    for (String suffix : List.of("-key", "-value")) {
+      api.post(
+              "/registry/c1/subjects/" + name + suffix + "/versions",
+              "{\"schemaType\":\"JSON\",\"schema\":\"true\"}")
+          .ok(200);
+    }
+    KeyedTopic topic = KeyedTopic.create(api, name, "'partitions':1,'schema_validation':'framed'");
+    topic.publish(0, 1, _ -> "'key':'a'");
+    JsonNode raw = topic.get("partition=all&raw=true").ok(200).at("/events/0");
+
+    topic.get("key=a").invalid("key");
+    assertThat(topic.values("key_base64=YQ")).isEmpty();
+    String stored = raw.has("key") ? "key" : "key_base64";
+    assertThat(topic.values(stored + "=" + urlEncode(raw.get(stored).asString())))
+        .containsExactly(0);
+  }
+
+  /** Each decompression of a batch allocates its size, which is 2,000 times that of an event. */
+  @ParameterizedTest
+  @CsvSource({"OLDEST, 2, 1", "NEWEST, 2, 1", "OLDEST, 1, 10", "NEWEST, 1, 10"})
+  void batchIsNotDecompressedAgainForEachEvent(KeyOrder order, int partitions, int distance)
+      throws InterruptedException {
+    int count = 2000 * partitions;
+    KeyedTopic topic =
+        KeyedTopic.create(api, name, "'compression':'gzip','partitions':" + partitions);
+    topic.publish(
+        0,
+        count,
+        i ->
+            (i % distance == 0 ? "'key':'a'" : "'key':'b'")
+                + (",'partition':" + i % partitions + ",'timestamp':" + (1000 + i))
+                + (",'headers':{'padding':'" + "x".repeat(100) + "'}"));
+    topic.awaitIndexed(count);
+    List<Integer> expected =
+        IntStream.range(0, count).filter(i -> i % distance == 0).boxed().toList();
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    long bytesBefore = threads.getCurrentThreadAllocatedBytes();
+    List<Integer> values = readInThisThread(order, expected.size());
+    long allocatedBytes = threads.getCurrentThreadAllocatedBytes() - bytesBefore;
+
+    assertThat(order == KeyOrder.OLDEST ? values : values.reversed()).isEqualTo(expected);
+    assertThat(allocatedBytes / values.size()).isBetween(1L, 60_000L);
+  }
+
+  private List<Integer> readInThisThread(KeyOrder order, int count) throws InterruptedException {
+    List<Integer> values = new ArrayList<>();
+    Optional<String> cursor = Optional.empty();
+    while (values.size() < count) {
+      var request =
+          new TopicRequest(
+              Optional.empty(),
+              name,
+              order == KeyOrder.OLDEST ? StartFrom.EARLIEST : StartFrom.LATEST,
+              cursor,
+              Optional.empty(),
+              Optional.of(ByteBuffer.wrap(new byte[] {'a'})),
+              false,
+              order,
+              new ReadLimits(count, 1 << 24, Duration.ZERO));
+      TopicEvents page =
+          switch (deployment.services().pollTopic(Permissions.ALL).poll(request)) {
+            case ServiceResult.Ok<TopicEvents>(TopicEvents events) -> events;
+            case ServiceResult.Rejected<TopicEvents>(var error) -> throw new AssertionError(error);
+          };
+      for (PartitionRecords partition : page.records()) {
+        for (StoredRecord record : partition.records()) {
+          values.add(Integer.valueOf(UTF_8.decode(record.value().duplicate()).toString()));
+        }
+      }
+      cursor = Optional.of(page.cursor().encode());
+    }
+    return values;
   }
 
   @Test

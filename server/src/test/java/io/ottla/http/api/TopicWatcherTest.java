@@ -208,6 +208,7 @@ class TopicWatcherTest {
                 cursor,
                 filter,
                 Optional.empty(),
+                false,
                 KeyOrder.OLDEST,
                 limits));
   }

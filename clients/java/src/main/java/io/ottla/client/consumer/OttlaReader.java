@@ -184,6 +184,7 @@ public final class OttlaReader implements AutoCloseable {
         .query("cluster", request.cluster())
         .query("topic", request.topic())
         .query("filter", request.filter())
+        .query("key", request.key())
         .query("key_base64", request.keyBase64())
         .query("order", request.newestFirst() ? "newest" : null)
         .query("raw", request.raw() ? true : null)

@@ -1,7 +1,6 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.Experimental;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param maxWait how long to wait if no event is available, up to one minute
  * @param filter a CEL expression, as described in {@code docs/filters.md}; null for all events
  * @param raw whether values with a schema id are returned as stored, instead of as JSON
- * @param keyBase64 the only key to read, in Base64; null for all keys. See {@link #withKey(byte[])}
+ * @param key the only key to read, as text; or null. See {@link #withKey(String)}
+ * @param keyBase64 the only key to read, in Base64; or null. See {@link #withKey(byte[])}
  * @param newestFirst whether to read a key's events backwards
  */
 @Experimental
@@ -29,6 +29,7 @@ public record ReadRequest(
     Duration maxWait,
     @Nullable String filter,
     boolean raw,
+    @Nullable String key,
     @Nullable String keyBase64,
     boolean newestFirst) {
 
@@ -43,7 +44,7 @@ public record ReadRequest(
    */
   public ReadRequest(
       @Nullable String cluster, String topic, int maxEvents, int maxBytes, Duration maxWait) {
-    this(cluster, topic, maxEvents, maxBytes, maxWait, null, false, null, false);
+    this(cluster, topic, maxEvents, maxBytes, maxWait, null, false, null, null, false);
   }
 
   /**
@@ -53,7 +54,7 @@ public record ReadRequest(
    */
   public ReadRequest withFilter(@Nullable String newFilter) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, newFilter, raw, keyBase64, newestFirst);
+        cluster, topic, maxEvents, maxBytes, maxWait, newFilter, raw, key, keyBase64, newestFirst);
   }
 
   /**
@@ -63,7 +64,7 @@ public record ReadRequest(
    */
   public ReadRequest withMaxWait(Duration newMaxWait) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, newMaxWait, filter, raw, keyBase64, newestFirst);
+        cluster, topic, maxEvents, maxBytes, newMaxWait, filter, raw, key, keyBase64, newestFirst);
   }
 
   /**
@@ -73,28 +74,30 @@ public record ReadRequest(
    */
   public ReadRequest withRaw(boolean isRaw) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, filter, isRaw, keyBase64, newestFirst);
+        cluster, topic, maxEvents, maxBytes, maxWait, filter, isRaw, key, keyBase64, newestFirst);
   }
 
   /**
    * {@return a copy of this request that reads only one key's events, through an index} Only {@link
    * OttlaReader#readTopic} supports it.
    *
-   * @param key the key as it was published, or its stored bytes if it has a schema; not empty
+   * @param storedKey the key as it was published, or its stored bytes if it has a schema; not empty
    */
-  public ReadRequest withKey(byte[] key) {
-    String encoded = Base64.getEncoder().encodeToString(key);
+  public ReadRequest withKey(byte[] storedKey) {
+    String encoded = Base64.getEncoder().encodeToString(storedKey);
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, encoded, newestFirst);
+        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, null, encoded, newestFirst);
   }
 
   /**
-   * {@return a copy of this request that reads only the events of a text key}
+   * {@return a copy of this request that reads only the events of a text key} A topic that encodes
+   * its keys with a schema rejects it, and needs {@link #withKey(byte[])}.
    *
-   * @param key the key, which is encoded in UTF-8; not empty
+   * @param textKey the key, which is encoded in UTF-8; not empty
    */
-  public ReadRequest withKey(String key) {
-    return withKey(key.getBytes(StandardCharsets.UTF_8));
+  public ReadRequest withKey(String textKey) {
+    return new ReadRequest(
+        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, textKey, null, newestFirst);
   }
 
   /**
@@ -105,6 +108,6 @@ public record ReadRequest(
    */
   public ReadRequest withNewestFirst(boolean isNewestFirst) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, keyBase64, isNewestFirst);
+        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, key, keyBase64, isNewestFirst);
   }
 }

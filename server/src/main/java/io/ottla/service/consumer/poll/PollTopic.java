@@ -1,6 +1,7 @@
 package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.LeaderRetry;
+import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -43,6 +44,7 @@ public final class PollTopic {
    * @param from where to start if there is no cursor
    * @param cursor a cursor or event id from an earlier read of this topic in the same order
    * @param key the stored key of the events to return, in publish order across partitions
+   * @param isPlainTextKey whether the key was given as text that no schema can have encoded
    * @param order is {@code OLDEST} unless there is a key. With {@code NEWEST}, the read returns the
    *     events before {@code from}
    */
@@ -53,6 +55,7 @@ public final class PollTopic {
       Optional<String> cursor,
       Optional<Filter> filter,
       Optional<ByteBuffer> key,
+      boolean isPlainTextKey,
       KeyOrder order,
       ReadLimits limits) {
     public TopicRequest {
@@ -109,7 +112,7 @@ public final class PollTopic {
   private ServiceResult<TopicTailer> open(TopicRequest request, boolean isStream) {
     return resolver
         .topic(request.cluster(), request.topic(), request.filter())
-        .map(source -> source.withKey(request.key()))
+        .then(source -> withKey(source, request))
         .then(source -> request.limits().reserveReaderMemory(memoryBytes(source)).map(_ -> source))
         .then(
             source ->
@@ -124,6 +127,13 @@ public final class PollTopic {
                                 watchers,
                                 batchReader,
                                 request.order())));
+  }
+
+  private static ServiceResult<ReadableTopic> withKey(ReadableTopic source, TopicRequest request) {
+    return request.isPlainTextKey()
+        ? TextKeys.validate(source.cluster().view(), source.topic(), "key")
+            .map(_ -> source.withKey(request.key()))
+        : ServiceResult.ok(source.withKey(request.key()));
   }
 
   private static long memoryBytes(ReadableTopic source) {

@@ -1791,7 +1791,7 @@ paths:
           x-stability: experimental
           description: |
             Reads the events with this key from all partitions, without a consumer. It is compared with the stored bytes in UTF-8. The read
-            fails with a retriable error while a partition is unavailable.
+            fails with a retriable error while a partition is unavailable. A topic that encodes its keys with a schema rejects plain text.
           schema: {type: string, minLength: 1}
         - name: key_base64
           in: query

@@ -1,0 +1,37 @@
+package io.ottla.cluster.api;
+
+import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Topic;
+
+/**
+ * The rule for requests that select stored keys by their text. If a topic encodes its keys with a
+ * schema, plain text would silently miss the events that were published with it. Thread-safe.
+ */
+public final class TextKeys {
+  /** Starts each key that has a schema. A raw read returns such a key as text if it is UTF-8. */
+  private static final String MAGIC_BYTE = "\0";
+
+  private TextKeys() {}
+
+  /** Returns whether no schema can have encoded the key. */
+  public static boolean isPlain(String key) {
+    return !key.startsWith(MAGIC_BYTE);
+  }
+
+  /** Rejects a field with {@linkplain #isPlain plain} text if the topic encodes its keys. */
+  public static ServiceResult<Done> validate(ClusterView view, Topic topic, String field) {
+    if (!topic.config().schemaValidation().validatesKeys(view.schemas(), topic.name())) {
+      return ServiceResult.ok(Done.DONE);
+    }
+    return ServiceResult.rejected(
+        ServiceError.invalid(
+            field,
+            "topic "
+                + topic.name()
+                + " encodes its keys with a schema, so a text key would not match:"
+                + " give the stored bytes in Base64, as a read with raw=true returns them"));
+  }
+}
