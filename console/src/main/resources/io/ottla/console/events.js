@@ -54,7 +54,7 @@ async function fetchKey(cluster, topic, reference, signal) {
   if (!stored.key && !stored.key_base64) {
     throw new Error('This event has no key.');
   }
-  const base64 = stored.key_base64 ?? btoa(Array.from(new TextEncoder().encode(stored.key), (byte) => String.fromCharCode(byte)).join(''));
+  const base64 = stored.key_base64 ?? btoa(new TextEncoder().encode(stored.key).reduce((text, byte) => text + String.fromCharCode(byte), ''));
   return { event, text: /^\P{Cc}+$/u.test(stored.key ?? '') ? stored.key : null, base64 };
 }
 

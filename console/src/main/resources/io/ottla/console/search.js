@@ -53,16 +53,17 @@ async function page({ cluster, topic, filters, cursor, limit }, signal = undefin
 /**
  * Exports all matching events as NDJSON, newest first.
  *
+ * @param {{cluster: string, topic: string, filters: !Object<string, string>}} search
  * @param {function(number): void} onProgress called with the number of events so far
  * @return {!Promise<{blob: !Blob, count: number, isTruncated: boolean}>} `isTruncated` is true if the size limit was reached
  */
-export async function exportEvents(search, onProgress) {
+export async function exportEvents({ cluster, topic, filters }, onProgress) {
   const lines = [];
   let characters = 0;
   let cursor;
   let count = 0;
   do {
-    const found = await searchPage({ ...search, cursor, limit: 1000 });
+    const found = await searchPage({ cluster, topic, filters, cursor, limit: 1000 });
     for (const event of found.events) {
       const { value: text, ...rest } = event;
       const value = text?.replace(/[\r\n]+/g, ' '); // safe, because line breaks inside JSON strings are escaped
