@@ -10,13 +10,19 @@ import java.time.Instant;
 /** What a request does to the jobs that it selects. Immutable. */
 public sealed interface JobAction {
   /** Cancels waiting jobs and dead letters. */
-  JobAction CANCEL = new SetDueTime(QueueState.NEVER);
+  static JobAction cancel() {
+    return new SetDueTime(QueueState.NEVER);
+  }
 
   /** Returns dead letters to their queue. */
-  JobAction REDRIVE = new Settle(AckType.REDRIVE);
+  static JobAction redrive() {
+    return new Settle(AckType.REDRIVE);
+  }
 
   /** Removes dead letters. */
-  JobAction DISCARD = new Settle(AckType.DISCARD);
+  static JobAction discard() {
+    return new Settle(AckType.DISCARD);
+  }
 
   /**
    * Reschedules waiting jobs, or cancels them.
@@ -31,7 +37,7 @@ public sealed interface JobAction {
   /** Returns whether the action can change jobs in a state. */
   default boolean appliesTo(JobState state) {
     return switch (this) {
-      case SetDueTime _ -> state.isWaiting() || (state == JobState.DEAD && equals(CANCEL));
+      case SetDueTime _ -> state.isWaiting() || (state == JobState.DEAD && equals(cancel()));
       case Settle _ -> state == JobState.DEAD;
     };
   }
@@ -41,7 +47,7 @@ public sealed interface JobAction {
    * left, or is to run now and is due already.
    */
   default boolean appliesTo(Job job) {
-    if (this instanceof SetDueTime(long dueMs) && !equals(CANCEL)) {
+    if (this instanceof SetDueTime(long dueMs) && !equals(cancel())) {
       return appliesTo(job.state()) && !job.isExhausted() && (dueMs > 0 || job.dueAt().isPresent());
     }
     return appliesTo(job.state());
@@ -50,15 +56,16 @@ public sealed interface JobAction {
   /** Returns the type of the action's audit entry. */
   default OperationType operation() {
     return switch (this) {
-      case SetDueTime _ -> equals(CANCEL) ? OperationType.JOB_CANCEL : OperationType.JOB_RESCHEDULE;
+      case SetDueTime _ ->
+          equals(cancel()) ? OperationType.JOB_CANCEL : OperationType.JOB_RESCHEDULE;
       case Settle _ ->
-          equals(REDRIVE) ? OperationType.DEAD_LETTER_REDRIVE : OperationType.DEAD_LETTER_DISCARD;
+          equals(redrive()) ? OperationType.DEAD_LETTER_REDRIVE : OperationType.DEAD_LETTER_DISCARD;
     };
   }
 
   /** Adds the new due time, if there is one, to an audit entry. */
   default AuditedOperation describe(AuditedOperation audit) {
-    return this instanceof SetDueTime(long dueMs) && !equals(CANCEL)
+    return this instanceof SetDueTime(long dueMs) && !equals(cancel())
         ? audit.with("due_at", dueMs == 0 ? "now" : Instant.ofEpochMilli(dueMs).toString())
         : audit;
   }

@@ -261,7 +261,7 @@ public final class Jobs {
   public ServiceResult<JobChanges> change(
       ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
     return switch (action) {
-      case JobAction.SetDueTime _ when action.equals(JobAction.CANCEL) ->
+      case JobAction.SetDueTime _ when action.equals(JobAction.cancel()) ->
           cancel(queue, selector, limits);
       case JobAction.SetDueTime(long dueMs) ->
           find(queue, selector, limits)
@@ -300,7 +300,7 @@ public final class Jobs {
     if (action.operation() == OperationType.JOB_RESCHEDULE) {
       return job.state().isWaiting() && !job.isExhausted();
     }
-    return action.appliesTo(job.state()) || (action.equals(JobAction.DISCARD) && isBlocking(job));
+    return action.appliesTo(job.state()) || (action.equals(JobAction.discard()) && isBlocking(job));
   }
 
   private static boolean isBlocking(Job job) {
@@ -373,7 +373,7 @@ public final class Jobs {
     }
     long settled = count.toOptional().orElse(0L);
     long skipped = positions.size() - settled;
-    boolean isDiscard = action.equals(JobAction.DISCARD);
+    boolean isDiscard = action.equals(JobAction.discard());
     if (isDiscard) {
       QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", settled);
     }
