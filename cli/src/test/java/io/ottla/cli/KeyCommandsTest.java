@@ -86,6 +86,14 @@ class KeyCommandsTest {
   }
 
   @Test
+  void keyThatTheLocaleCouldNotDecodeIsNotErased() {
+    Result result = shell.run("topic", "erase", "t", "caf\uFFFD", "--no-wait");
+
+    assertThat(result.err()).contains("--keys-file");
+    assertThat(shell.server.received()).isEmpty();
+  }
+
+  @Test
   void fileOfKeysMayComeFromASpreadsheet() {
     shell.server.stub("POST /topic/t/erasures", 202, WAITING);
 

@@ -46,6 +46,9 @@ final class ErasureCommands {
     private static final int MAX_FILE_BYTES = 16 * 1024 * 1024;
     private static final String BYTE_ORDER_MARK = new String("\uFEFF".getBytes(UTF_8), ISO_8859_1);
 
+    /** What the JVM puts in an argument for bytes that it cannot decode. */
+    private static final String REPLACEMENT_CHARACTER = "\uFFFD";
+
     @Parameters(index = "1..*", paramLabel = "KEY", description = "The keys to erase.")
     private List<String> arguments = new ArrayList<>();
 
@@ -90,6 +93,10 @@ final class ErasureCommands {
     private List<byte[]> keys() {
       if (arguments.isEmpty() == (file == null)) {
         throw CommandFailure.usage("specify either keys or --keys-file");
+      }
+      if (arguments.stream().anyMatch(key -> key.contains(REPLACEMENT_CHARACTER))) {
+        throw CommandFailure.usage(
+            "a key is not valid in the encoding of the locale; use --keys-file or --base64");
       }
       List<byte[]> keys =
           file == null

@@ -8,6 +8,7 @@ import io.ottla.cluster.api.TextKeys;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.Utf8;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
@@ -16,7 +17,6 @@ import io.ottla.platform.result.Page;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Erasures;
 import io.ottla.state.metadata.Erasure;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -94,10 +94,9 @@ public final class ErasureRoutes {
   }
 
   private static List<byte[]> parseKeys(Fields fields) throws InvalidJsonException {
-
     List<byte[]> keys = new ArrayList<>();
     for (String text : nonEmptyTexts(fields, "keys")) {
-      keys.add(text.getBytes(StandardCharsets.UTF_8));
+      keys.add(Utf8.encode(text, "keys"));
     }
     for (String text : nonEmptyTexts(fields, "keys_base64")) {
       try {
