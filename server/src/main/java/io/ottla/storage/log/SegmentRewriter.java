@@ -52,6 +52,10 @@ final class SegmentRewriter {
    */
   static final int MIN_COPY_BYTES = 32 * 1024;
 
+  /** The maximum uncompressed size of the records in a rebuilt batch, which is certain to fit. */
+  private static final int MAX_REBUILT_BYTES =
+      BatchFormat.MAX_BATCH_BYTES - BatchFormat.HEADER_BYTES;
+
   private static final int READ_BYTES = 1 << 20;
 
   private final Segment target;
@@ -61,6 +65,7 @@ final class SegmentRewriter {
   private final List<AbortIndex> abortIndexes;
   private final LeaderEpochCache epochs;
   private final long startOffset;
+  private final int maxRecordsBytes;
 
   /** The base offset of the batch that is being built. */
   private long batchBaseOffset;
@@ -81,7 +86,8 @@ final class SegmentRewriter {
         compaction.compression(),
         repair,
         abortIndexes,
-        repair.currentVerifier());
+        repair.currentVerifier(),
+        MAX_MERGED_BYTES);
   }
 
   private SegmentRewriter(
@@ -90,7 +96,9 @@ final class SegmentRewriter {
       Compression compression,
       LogRepair repair,
       List<AbortIndex> abortIndexes,
-      BatchVerifier verifier) {
+      BatchVerifier verifier,
+      int maxRecordsBytes) {
+    this.maxRecordsBytes = maxRecordsBytes;
     this.abortIndexes = abortIndexes;
     this.target = target;
     this.repair = repair;
@@ -104,8 +112,9 @@ final class SegmentRewriter {
   }
 
   /**
-   * Writes the retained records of one batch, from the end of the target on. The output does not
-   * depend on the log start offset.
+   * Writes the retained records of one batch, from the end of the target on. They stay in one batch
+   * if possible, because they compress better together. The output does not depend on the log start
+   * offset.
    *
    * @return the uncompressed size of the records that were decoded
    */
@@ -121,7 +130,13 @@ final class SegmentRewriter {
     var epochs = new LeaderEpochCache(List.of()).withAppend(batch.leaderEpoch(), offset);
     var rewriter =
         new SegmentRewriter(
-            target, retained, compression, repair, List.of(), new BatchVerifier(epochs, offset));
+            target,
+            retained,
+            compression,
+            repair,
+            List.of(),
+            new BatchVerifier(epochs, offset),
+            MAX_REBUILT_BYTES);
     rewriter.rewriteBatch(batch, batch.leaderEpoch(), isAborted);
     rewriter.finishBatch(batch.nextOffset());
     return rewriter.decodedBytes;
@@ -207,7 +222,8 @@ final class SegmentRewriter {
         RecordBatchBuilder.maxRecordSizeBytes(record.key(), record.value(), record.headers());
     boolean fits =
         appendTimeMs == batchAppendTimeMs
-            && sizeBytes <= MAX_MERGED_BYTES - builder.uncompressedSizeBytes();
+            && sizeBytes <= maxRecordsBytes - builder.uncompressedSizeBytes()
+            && builder.hasSpaceFor(record.key(), record.value(), record.headers());
     if (builder.recordCount() > 0 && !fits) {
       finishBatch(record.offset());
     }

@@ -155,6 +155,28 @@ class SegmentEraserTest {
   }
 
   @Test
+  void rebuiltBatchKeepsTheRedundancyBetweenItsRecords() throws IOException {
+    byte[] value = new byte[200_000];
+    new Random(Seeds.current()).nextBytes(value);
+    var builder = new RecordBatchBuilder(Compression.ZSTD);
+    for (int i = 0; i < 10; i++) {
+      builder.append(0, null, ByteBuffer.wrap(value), List.of());
+    }
+    try (PartitionLog log = create(LEADER)) {
+      log.append(builder.build(), 0, 0);
+      log.rollIfNotEmpty();
+      long sizeBytes = log.sizeBytes();
+      var retained = new RetainedOffsets.Builder(0);
+      retained.remove(1);
+
+      log.eraser().erase(SegmentErasure.of(log.segments(0, 0), 0, 10, retained.build()));
+
+      assertThat(readCommitted(log)).hasSize(9);
+      assertThat(log.sizeBytes()).isLessThan(2 * sizeBytes);
+    }
+  }
+
+  @Test
   void neverErasesRecordsThatAreNotDeleted() throws IOException {
     try (PartitionLog log = create(LEADER)) {
       appendTransaction(log, 3, 0, true, new TreeMap<>());
