@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * Plans the next step of all running erasures by key in one partition, by scanning its log. Single
  * use; not thread-safe. It only reads, so any thread may run it.
  *
- * <p>A step covers one <i>run</i>: a segment, or the parts into which a recall has divided one. It
- * is the run at which the oldest erasure continues, and all other erasures that have got that far
- * take part. Erasures that are requested meanwhile thus share the next pass, and delay no older
- * one.
+ * <p>A step covers one <i>run</i>: a segment, the parts into which a recall has divided one, or
+ * local segments that together are no larger and span no more time than one may. It is the run at
+ * which the oldest erasure continues, and all other erasures that have got that far take part.
+ * Erasures that are requested meanwhile thus share the next pass, and delay no older one.
  *
  * <p>Invariant: a step advances an erasure only over offsets that it has read, and removes all
  * records with its keys among them, including aborted ones. That holds for a step of a deposed
@@ -38,6 +38,12 @@ public final class ErasurePlanner {
 
   /** Bounds the memory of a step. Further erasures wait for the next pass. */
   private static final int MAX_KEYS = 50_000;
+
+  /**
+   * A local run of this many segments is merged even if it has none of the keys. Each erasure may
+   * close a small segment, so they would otherwise use up the limit on segments.
+   */
+  private static final int MIN_SEGMENTS_TO_MERGE = 3;
 
   private final PartitionReplica replica;
   private final Run run;
@@ -77,7 +83,7 @@ public final class ErasurePlanner {
     /** The run has none of the keys. */
     record Advance(DataCommand.AdvanceErasures command) implements Step {}
 
-    /** The run has some of the keys, and can be rewritten. */
+    /** The run has some of the keys or is to be merged, and can be rewritten. */
     record Rewrite(DataCommand.EraseRecords command) implements Step {}
 
     /** The active segment has one of the keys. */
@@ -149,10 +155,13 @@ public final class ErasurePlanner {
     while (count < segments.size() - 1) {
       SegmentSummary next = segments.get(count);
       sizeBytes += next.sizeBytes();
-      if (next.firstAppendTimeMs() != first.firstAppendTimeMs()
-          || next.lastAppendTimeMs() != first.lastAppendTimeMs()
+      long nextOffset = segments.get(count + 1).baseOffset();
+      boolean isPart =
+          next.firstAppendTimeMs() == first.firstAppendTimeMs()
+              && next.lastAppendTimeMs() == first.lastAppendTimeMs();
+      if (!(isPart || canMerge(replica, first, next, nextOffset))
           || sizeBytes > replica.config().segmentBytes()
-          || segments.get(count + 1).baseOffset() - firstOffset > Integer.MAX_VALUE) {
+          || nextOffset - firstOffset > Integer.MAX_VALUE) {
         break;
       }
       count++;
@@ -162,6 +171,18 @@ public final class ErasurePlanner {
         firstOffset,
         segments.get(count).baseOffset(),
         false);
+  }
+
+  /**
+   * Returns whether the segments from one to another may become one, if their size permits. That
+   * must not postpone retention by more than a segment's age. Compaction merges segments itself.
+   */
+  private static boolean canMerge(
+      PartitionReplica replica, SegmentSummary first, SegmentSummary last, long nextOffset) {
+    return !replica.config().compacted()
+        && last.lastAppendTimeMs() - first.firstAppendTimeMs() <= replica.config().segmentMs()
+        && nextOffset <= replica.lastStableOffset()
+        && !replica.hasOffloaded(first.baseOffset(), nextOffset);
   }
 
   /**
@@ -196,7 +217,7 @@ public final class ErasurePlanner {
         scan(fromOffset, Math.min(endOffset, run.nextOffset()), run.isActive() || isOffloaded);
     UUID topicId = replica.topicId();
     int partition = replica.partition();
-    if (!hasMatch) {
+    if (!hasMatch && (isOffloaded || run.segments().size() < MIN_SEGMENTS_TO_MERGE)) {
       return new Step.Advance(
           new DataCommand.AdvanceErasures(topicId, partition, progressUpTo(scannedTo)));
     }
