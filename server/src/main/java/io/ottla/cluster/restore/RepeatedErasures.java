@@ -4,7 +4,11 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.ErasureBound;
 import io.ottla.state.metadata.Topic;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -21,18 +25,22 @@ import java.util.stream.Stream;
  */
 public record RepeatedErasures(ClusterView restored, List<Erasure> later) {
   /**
-   * Compares the metadata of a restore point with later metadata of its cluster.
+   * Compares the metadata of a restore point with later metadata of its cluster, from any sources.
    *
    * @param guardedMs the guarded time of the restore point
    */
-  public static RepeatedErasures of(ClusterView restored, long guardedMs, ClusterView newest) {
+  public static RepeatedErasures of(
+      ClusterView restored, long guardedMs, List<ClusterView> newest) {
     // After a rewind, the newest metadata may have one that the restore point has seen expire.
     long expiredBeforeMs = guardedMs - Erasure.MIN_RETENTION.toMillis();
+    Set<UUID> ids = new HashSet<>();
     return new RepeatedErasures(
         restored,
-        newest.erasures().all().stream()
+        newest.stream()
+            .flatMap(view -> view.erasures().all().stream())
             .filter(erasure -> restored.erasures().find(erasure.id()).isEmpty())
             .filter(erasure -> erasure.isRunning() || erasure.changedAtMs() >= expiredBeforeMs)
+            .filter(erasure -> ids.add(erasure.id()))
             .toList());
   }
 
@@ -58,9 +66,9 @@ public record RepeatedErasures(ClusterView restored, List<Erasure> later) {
     return restored.topics().stream().mapToInt(topic -> in(topic, topic.name(), 0, 0).size()).sum();
   }
 
-  /** Returns whether the restored cluster will know an erasure. */
-  public boolean knows(Erasure erasure) {
-    return restored.erasures().find(erasure.id()).isPresent()
-        || later.stream().anyMatch(each -> each.id().equals(erasure.id()));
+  /** Returns whether all erasures that another instance repeats are among these. */
+  public boolean includes(RepeatedErasures other) {
+    Set<UUID> ids = later.stream().map(Erasure::id).collect(Collectors.toSet());
+    return other.later.stream().map(Erasure::id).allMatch(ids::contains);
   }
 }

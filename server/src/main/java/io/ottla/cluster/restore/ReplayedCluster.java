@@ -272,7 +272,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   public void repeatErasures(
       List<Topic> topics, Optional<String> newName, ClusterView newest, RestoreProgress progress)
       throws IOException {
-    var repeated = RepeatedErasures.of(view(), replay.guardedTimeMs(), newest);
+    var repeated = RepeatedErasures.of(view(), replay.guardedTimeMs(), List.of(newest));
     int count = 0;
     for (Topic topic : topics) {
       List<Erasure> erasures =

@@ -3,7 +3,6 @@ package io.ottla.cluster.restore;
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 import static java.util.Objects.requireNonNull;
 
-import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.FileDownloader;
 import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestoreChain;
@@ -17,7 +16,6 @@ import io.ottla.replication.rebuild.ReplicaBootstrap;
 import io.ottla.state.datagroup.OfflineDataGroup;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.ClusterIdentity;
-import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -106,7 +104,7 @@ final class ReplicaWriter {
    * segment.
    */
   private void repeatErasures(Replay replay) throws IOException {
-    RepeatedErasures repeated = readErasures();
+    var repeated = new RepeatedErasures(SelectedBackup.readMetadata(chain), request.erasures());
     ClusterIdentity identity = request.identity();
     boolean hasAllGroups =
         !identity.usesCells() || identity.brokers().size() == ClusterLayout.CELL_BROKERS;
@@ -124,19 +122,6 @@ final class ReplicaWriter {
     }
     if (!kept.isEmpty() && replay.metadata().view().identity().isPresent()) {
       replay.apply(new MetadataCommand.PutErasures(kept));
-    }
-  }
-
-  private RepeatedErasures readErasures() throws IOException {
-    ClusterView restored = SelectedBackup.readMetadata(chain);
-    if (request.erasuresRestorePoint() == request.restorePoint()) {
-      return new RepeatedErasures(restored, List.of());
-    }
-    ClusterArchive archive = chain.archive();
-    try (RestoreChain newest =
-        RestoreChain.load(archive, archive.restorePoint(request.erasuresRestorePoint()))) {
-      return RepeatedErasures.of(
-          restored, chain.restorePoint().guardedTimeMs(), SelectedBackup.readMetadata(newest));
     }
   }
 

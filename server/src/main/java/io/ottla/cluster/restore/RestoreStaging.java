@@ -315,9 +315,10 @@ public final class RestoreStaging implements AutoCloseable {
 
   /** The work for one restore. */
   private final class StagingTask {
-    private final StageRestore request;
     private final UUID clusterId;
-    private final Thread thread = Thread.ofPlatform().name("restore").daemon().unstarted(this::run);
+
+    /** Runs the request, which is no field because it may be large and ended tasks remain. */
+    private final Thread thread;
 
     /** Opens when the directories are complete, or have been given up. */
     private final CountDownLatch ended = new CountDownLatch(1);
@@ -329,16 +330,16 @@ public final class RestoreStaging implements AutoCloseable {
         new StagingStatus("reading restore points", 0, 0, false, Optional.empty());
 
     StagingTask(StageRestore request) {
-      this.request = request;
       this.clusterId = request.identity().clusterId();
+      this.thread = Thread.ofPlatform().name("restore").daemon().unstarted(() -> run(request));
     }
 
-    private void run() {
+    private void run(StageRestore request) {
       IOException failure = new InterruptedIOException("the restore was cancelled");
       boolean isComplete = false;
       try {
-        write();
-        writeMarker();
+        write(request);
+        writeMarker(request);
         isComplete = publishUnlessStopped();
       } catch (CancellationException e) {
         LOG.info("restore cancelled: cluster={}", request.identity().name());
@@ -360,7 +361,7 @@ public final class RestoreStaging implements AutoCloseable {
       }
     }
 
-    private void writeMarker() throws IOException {
+    private void writeMarker(StageRestore request) throws IOException {
       for (int broker : request.brokers()) {
         disk.createDirectoriesDurably(staged(request.identity(), broker).path());
       }
@@ -372,7 +373,7 @@ public final class RestoreStaging implements AutoCloseable {
       return !isStopped && complete.add(clusterId);
     }
 
-    private void write() throws IOException {
+    private void write(StageRestore request) throws IOException {
       try (ObjectStore external =
           request.from().map(url -> BucketUrl.parse(url).open()).orElse(null)) {
         ScratchDirectory scratch = roots.getFirst().resolve(clusterId.toString()).resolve("replay");

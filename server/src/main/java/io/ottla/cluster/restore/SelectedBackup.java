@@ -251,14 +251,11 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     }
   }
 
-  /** The metadata of a restore point. Immutable. */
-  public record MetadataAt(long restorePoint, ClusterView view) {}
-
   /**
    * Reads the metadata that knows the most erasures: the newest that is intact, and is not merely
    * an earlier one that a restore has made the newest again.
    */
-  public MetadataAt readLatestErasures() throws IOException {
+  public ClusterView readLatestErasures() throws IOException {
     ClusterArchive archive = chain.archive();
     long selected = chain.restorePoint().number();
     long number = newest.number();
@@ -267,13 +264,13 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
       number = point.number() - 1;
       if (point.number() > selected && point.kind() != RestorePoint.Kind.TAKE_OVER) {
         try (RestoreChain other = RestoreChain.load(archive, point)) {
-          return new MetadataAt(point.number(), readMetadata(other));
+          return readMetadata(other);
         } catch (DamagedArchiveException e) {
           number = Math.min(number, ObjectKeys.generation(e.key()).orElse(number));
         }
       }
     }
-    return new MetadataAt(selected, readMetadata());
+    return readMetadata();
   }
 
   /** Runs an operation on any restore point of this backup. */

@@ -13,6 +13,7 @@ import io.ottla.state.metadata.RestoreLog;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -49,15 +50,13 @@ record Rewind(Cluster cluster) {
         .map(point -> Instant.ofEpochMilli(point.timeMs()));
   }
 
-  /**
-   * Throws {@code NOT_READY} if the cluster has an erasure by key that was not yet in its backup
-   * when the rewind began. It is there after {@link #prepareUndo}.
-   */
-  void requireKnown(RepeatedErasures erasures) throws RestoreRejectedException {
-    if (!cluster.view().erasures().all().stream().allMatch(erasures::knows)) {
+  /** Throws {@code NOT_READY} if an erasure by key has started since the rewind was planned. */
+  void requireKnown(RepeatedErasures planned, RestorePoint point) throws RestoreRejectedException {
+    var current =
+        RepeatedErasures.of(planned.restored(), point.guardedTimeMs(), List.of(cluster.view()));
+    if (!planned.includes(current)) {
       throw new RestoreRejectedException(
-          ErrorCode.NOT_READY,
-          "an erasure was requested during the rewind, or just before it: repeat the rewind");
+          ErrorCode.NOT_READY, "an erasure was requested during the rewind: repeat the rewind");
     }
   }
 
