@@ -61,6 +61,10 @@ class KafkaKeyErasureTest {
                 () ->
                     assertThat(server.api().get(path).expect(200).findValuesAsString("reason"))
                         .containsExactly("open_transaction"));
+        server.post("/queue", "{'name':'q','topics':['t'],'from':'earliest'}").expect(201);
+        JsonNode taken =
+            server.post("/queue/q/take", "{'max_events':9,'wait_ms':50000}").expect(200);
+        assertThat(taken.findValuesAsString("key")).containsExactly("bob");
         producer.commitTransaction();
         JsonNode status =
             await()

@@ -128,10 +128,10 @@ public final class Erasures {
         .then(_ -> isForced ? jobs.cancel() : ServiceResult.ok(CancelErasedResult.NONE))
         .map(
             result -> {
-              audit
-                  .with("cancelled_jobs", result.cancelled())
-                  .with("remaining_jobs", result.remaining());
-              return command.apply(result.cancelled());
+              // No take delivers the remaining jobs once the erasure has started.
+              long cancelled = result.cancelled() + result.remaining();
+              audit.with("cancelled_jobs", cancelled);
+              return command.apply(cancelled);
             });
   }
 

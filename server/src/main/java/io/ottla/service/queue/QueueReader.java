@@ -12,6 +12,7 @@ import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.state.metadata.Erasure;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -53,6 +54,9 @@ public final class QueueReader {
    * replica may still have an intact copy. Neither happens to an event that another attempt of the
    * same request may have delivered; see {@link AckAndTake#withdrawal}.
    *
+   * <p>Events that a running erasure covers are skipped, as they will be once they have left the
+   * log.
+   *
    * <p>Unless the queue is ordered, events that the bucket cannot supply now are deferred. The
    * result is then {@code BUCKET_UNAVAILABLE} only if there is no other event.
    *
@@ -66,6 +70,7 @@ public final class QueueReader {
       ReadLimits limits) {
     RangeReader reader = new RangeReader(partition.cluster(), limits);
     reader.expedited = taken.expedited();
+    reader.erasures = partition.cluster().view().erasures().runningIn(partition.topic().id());
     reader.firstBatches = firstBatches.orElse(null);
     taken.delivered().forEach(range -> reader.read(partition, range));
     if (!reader.unreadAcks.isEmpty()) {
@@ -134,6 +139,9 @@ public final class QueueReader {
 
     /** See {@link AckAndTakeResult#expedited}. */
     List<DeliveryRange> expedited = List.of();
+
+    /** The running erasures of the topic. */
+    List<Erasure> erasures = List.of();
 
     /** Replaces the first read. Null after that. */
     @Nullable PartitionRead firstBatches;
@@ -219,6 +227,10 @@ public final class QueueReader {
       while (offset < range.end()
           && index < records.size()
           && records.get(index).offset() == offset) {
+        if (isErased(partition, records.get(index))) {
+          unreadAcks.add(new Ack(AckType.SKIP, range.lease(), offset, offset + 1));
+          return offset + 1;
+        }
         if (deferIfNotDue(partition, range, records.get(index))) {
           return offset + 1;
         }
@@ -232,6 +244,15 @@ public final class QueueReader {
         unreadAcks.add(new Ack(AckType.SKIP, range.lease(), firstOffset, offset));
       }
       return offset;
+    }
+
+    private boolean isErased(QueuePartition partition, StoredRecord record) {
+      for (Erasure erasure : erasures) {
+        if (erasure.covers(partition.id().partition(), record)) {
+          return true;
+        }
+      }
+      return false;
     }
 
     /** Returns the offset of a batch's record or else its end; 0 if the batch was deleted. */

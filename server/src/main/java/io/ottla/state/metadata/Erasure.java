@@ -3,7 +3,9 @@ package io.ottla.state.metadata;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.storage.record.KeyDigests;
+import io.ottla.storage.record.StoredRecord;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -43,6 +45,17 @@ public record Erasure(
 
   public boolean isRunning() {
     return completedAtMs.isEmpty();
+  }
+
+  /**
+   * Returns whether this erasure is running, and will remove a record of its topic. Always false
+   * for one that a restore repeats, because that has no end offsets.
+   */
+  public boolean covers(int partition, StoredRecord record) {
+    List<Long> endOffsets = bound.endOffsets();
+    return partition < endOffsets.size()
+        && record.offset() < endOffsets.get(partition)
+        && keys.matches(record.key());
   }
 
   /** Returns an erasure of the same keys that begins to run again, in a restored topic. */

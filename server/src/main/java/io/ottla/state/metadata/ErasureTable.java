@@ -46,6 +46,13 @@ public final class ErasureTable {
         .collect(Collectors.groupingBy(Erasure::topicId));
   }
 
+  /** Returns the running erasures of one topic, in any order. */
+  public List<Erasure> runningIn(UUID topicId) {
+    return running.isEmpty()
+        ? List.of()
+        : running.values().stream().filter(erasure -> erasure.topicId().equals(topicId)).toList();
+  }
+
   /**
    * Returns the guarded time of the latest completion, or 0 if none is known. Events that were read
    * before it may have been erased.

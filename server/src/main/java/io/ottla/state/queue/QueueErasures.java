@@ -28,9 +28,9 @@ import java.util.stream.Stream;
  *   <li>After {@link #erase}, no queue holds a lease, retry, dead letter, due time, key hash,
  *       failure reason or history entry for an erased offset, and no scan admits one.
  *   <li>A removed job is counted as cancelled, once.
- *   <li>An erasure evicts no other job. A job ahead of the cursor needs memory to be cancelled, and
- *       stays if the limit on job changes is reached. Once its record is gone, a take passes over
- *       it as over an aborted one.
+ *   <li>An erasure evicts no other job, and leaves half of an owner's memory for job changes. A job
+ *       ahead of the cursor for which that is too little stays in the state. A take passes over its
+ *       offset as over an aborted record, also while the erasure is running.
  * </ul>
  */
 public final class QueueErasures {
@@ -208,7 +208,7 @@ public final class QueueErasures {
   private long excludeUntaken(QueueKey key, QueueState state, long[] offsets, long nowMs) {
     List<DeliveryRange> jobs = untakenAmong(key, state, offsets, 0);
     int count = 0;
-    while (count < jobs.size() && memory.checkChange(key, state).isEmpty()) {
+    while (count < jobs.size() && memory.leavesHalfForChanges(key, state)) {
       var next = jobs.subList(count, Math.min(jobs.size(), count + EXCLUSIONS_PER_CHANGE));
       memory.release(key, state);
       state.cursor.excluded.addAll(next);

@@ -153,12 +153,16 @@ final class QueueMemory {
    * only a state within its equal share may displace other state.
    */
   Optional<LimitExceeded> checkChange(QueueKey key, QueueState state) {
+    return checkChange(key, state, 0);
+  }
+
+  private Optional<LimitExceeded> checkChange(QueueKey key, QueueState state, long spareBytes) {
     long held = changeBytesByOwner.getOrDefault(state.owner, 0L);
     long limit = percentOfLimit(CHANGE_PERCENT);
     if (held > percentOfLimit(GUARANTEED_CHANGE_PERCENT) / stateCountByOwner.size()) {
       limit = Math.clamp(changeBytes + freeScanBytes(), 0, limit);
     }
-    if (FairShare.available(held, changeBytes, limit) < MAX_CHANGE_BYTES) {
+    if (FairShare.available(held, changeBytes, limit) < MAX_CHANGE_BYTES + spareBytes) {
       return Optional.of(
           new LimitExceeded(
               StateKind.QUEUE_STATE, holder(key), held, changeBytes, MAX_CHANGE_BYTES, limit));
@@ -175,6 +179,13 @@ final class QueueMemory {
                 MAX_CHANGE_BYTES,
                 limitBytes))
         : Optional.empty();
+  }
+
+  /**
+   * Returns whether a state's owner would keep half of its memory for changes after another one.
+   */
+  boolean leavesHalfForChanges(QueueKey key, QueueState state) {
+    return checkChange(key, state, changeBytesByOwner.getOrDefault(state.owner, 0L)).isEmpty();
   }
 
   /**

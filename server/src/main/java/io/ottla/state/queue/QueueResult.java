@@ -64,7 +64,7 @@ public sealed interface QueueResult {
   /**
    * The result of a {@link CancelErased}.
    *
-   * @param remaining the jobs that were not cancelled, because the limit on job changes is reached
+   * @param remaining the jobs that stay in the state for lack of memory, until a take skips them
    */
   @JsonTypeName("cancel_erased")
   record CancelErasedResult(long cancelled, long remaining) implements QueueResult {

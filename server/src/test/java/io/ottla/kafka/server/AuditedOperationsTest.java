@@ -83,7 +83,7 @@ class AuditedOperationsTest {
         changed topic.create c1/jobs partitions=1 retention_hours=168
       POST /events {'topic':'jobs','key':'s3cr3t','value':'s3cr3t'}
       POST /topic/jobs/erasures {'keys':['s3cr3t-absent']}
-        changed topic.erase c1/jobs keys=1 cancelled_jobs=0 remaining_jobs=0 id=*
+        changed topic.erase c1/jobs keys=1 cancelled_jobs=0 id=*
       POST /queue?name=q&order=key {'topics':['jobs']}
         changed queue.create c1/q topics=[jobs] from=earliest owner=token:root * order=key *
       PATCH /queue/q?paused=true&owner=token:thief

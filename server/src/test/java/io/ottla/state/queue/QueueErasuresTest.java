@@ -97,6 +97,7 @@ class QueueErasuresTest {
     assertThat(result.remaining()).isPositive().isEqualTo(10_000 - result.cancelled());
     queue.erase(offsets);
     assertThat(queue.list(JobState.DEAD)).containsExactly(0L);
+    assertThat(queue.change(19_999, QueueState.NEVER)).as("cancelling another job").isTrue();
     assertThat(queue.table.heapBytes()).isLessThan(40_000 / 3);
     queue.restartReplica();
   }
