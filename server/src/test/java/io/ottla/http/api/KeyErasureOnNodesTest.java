@@ -9,6 +9,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
+import io.ottla.storage.bucket.MemoryStore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -41,7 +42,7 @@ class KeyErasureOnNodesTest {
       nodes.createCluster("c");
       ErasableTopic topic = new ErasableTopic(nodes.api(1)).create(PARTITIONS, "gzip");
       for (int partition = 0; partition < PARTITIONS; partition++) {
-        topic.publish(partition, 9);
+        topic.publish(partition, 15);
       }
       await()
           .untilAsserted(
@@ -50,16 +51,21 @@ class KeyErasureOnNodesTest {
                       .allMatch(bytes -> bytes.asLong() > 0));
       assertThat(filesWithSecret(directory.resolve("bucket"))).isNotEmpty();
       assertThat(filesWithSecret(directory.resolve("node-2"))).isNotEmpty();
+      var indexed = new KeyedTopic(nodes.api(1), "t");
+      assertThat(indexed.readAll("key=ann")).hasSize(PARTITIONS * 30);
+      indexed.awaitIndexed(1);
+      assertThat(KeyedTopic.indexFiles(directory, indexed.id())).isNotEmpty();
       bucket.inject(Fault.UNAVAILABLE, request -> request.key().contains("/segment/"));
       String id = topic.startErasure();
       topic.awaitDelay(id, "bucket_unavailable");
 
       await().untilAsserted(() -> topic.send("PATCH", "/cluster/c", "{'num_brokers':6}").ok(200));
       topic.awaitDelay(id, "bucket_unavailable");
+      ErasureTest.eventually().until(() -> isOverdue(nodes));
       nodes.awaitInSync();
       nodes.stop(3);
       bucket.heal();
-      assertThat(topic.awaitErasure(id)).isEqualTo(PARTITIONS * 18);
+      assertThat(topic.awaitErasure(id)).isEqualTo(PARTITIONS * 30);
       nodes.start(3);
       assertOnlyBobRemains(nodes);
       nodes.awaitInSync();
@@ -69,6 +75,7 @@ class KeyErasureOnNodesTest {
       nodes.awaitInSync();
 
       assertOnlyBobRemains(nodes);
+      assertThat(indexed.readAll("key=ann")).isEmpty();
       ErasureTest.eventually()
           .atMost(Duration.ofMinutes(5))
           .untilAsserted(() -> assertThat(filesWithSecret(directory)).isEmpty());
@@ -81,11 +88,51 @@ class KeyErasureOnNodesTest {
     }
   }
 
+  @Test
+  void forcedErasureCancelsTheJobsOnAllNodes() throws Exception {
+    try (EmbeddedNodes nodes = bootstrap(new FaultyStore(new MemoryStore()))) {
+      nodes.createCluster("c");
+      ErasableTopic topic = new ErasableTopic(nodes.api(1)).create(PARTITIONS, "gzip");
+      topic.send("POST", "/queue", "{'name':'q','topics':['t'],'lease_ms':600000}").ok(201);
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        topic.publish(partition, 1);
+      }
+
+      topic
+          .send("POST", "/topic/t/erasures", "{'keys':['ann']}")
+          .problem(409, "data_loss_not_allowed");
+      JsonNode started =
+          new ErasableTopic(nodes.api(2))
+              .send("POST", "/topic/t/erasures", "{'keys':['ann'],'force':true}")
+              .ok(202);
+
+      assertThat(started.required("cancelled_jobs").asInt()).isEqualTo(PARTITIONS * 2);
+      var worker = new ErasableTopic(nodes.api(3));
+      List<String> keys = new ArrayList<>();
+      while (keys.size() < PARTITIONS * 3) {
+        JsonNode taken =
+            worker.send("POST", "/queue/q/take", "{'max_events':99,'wait_ms':50000}").ok(200);
+        assertThat(taken.required("events")).isNotEmpty();
+        keys.addAll(taken.findValuesAsString("key"));
+      }
+      assertThat(keys).hasSize(PARTITIONS * 3).containsOnly("bob");
+      assertThat(topic.awaitErasure(started.required("id").asString())).isEqualTo(PARTITIONS * 2);
+    }
+  }
+
+  private static boolean isOverdue(EmbeddedNodes nodes) {
+    return nodes.ids().stream()
+        .flatMap(node -> nodes.api(node).get("/metrics").text().lines())
+        .filter(
+            line -> line.startsWith("ottla_erasure_overdue_seconds") && line.contains("segment"))
+        .anyMatch(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))) > 0);
+  }
+
   private static void assertOnlyBobRemains(EmbeddedNodes nodes) {
     for (int node : nodes.ids()) {
       for (int partition = 0; partition < PARTITIONS; partition++) {
         assertThat(new ErasableTopic(nodes.api(node)).keys("t", partition))
-            .hasSize(27)
+            .hasSize(45)
             .containsOnly("bob");
       }
     }

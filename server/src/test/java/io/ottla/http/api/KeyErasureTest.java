@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -110,6 +111,74 @@ class KeyErasureTest {
     }
   }
 
+  @Test
+  @Tag("merge")
+  void forcedErasureCountsABacklogBeyondTheLimitOnChangesAndLeavesSpaceForOthers()
+      throws IOException {
+    BrokerSettings settings =
+        BrokerSettings.production().withMemory(MemoryBudget.ofHeap(133 << 20));
+    try (var server = EmbeddedDeployment.open(data, settings)) {
+      var topic = new ErasableTopic(server.api());
+      topic.send("POST", "/cluster", "{'name':'c','num_brokers':3}").ok(201);
+      KeyedTopic events = KeyedTopic.create(server.api(), "t", "'partitions':1");
+      topic.send("POST", "/queue", "{'name':'q','topics':['t']}").ok(201);
+      for (int from = 0; from < 60_000; from += 5000) {
+        events.publish(from, from + 5000, value -> value % 2 == 0 ? "'key':'bob'" : "'key':'ann'");
+      }
+
+      JsonNode started =
+          topic.send("POST", "/topic/t/erasures", "{'keys':['ann'],'force':true}").ok(202);
+
+      assertThat(started.required("cancelled_jobs").asLong()).isEqualTo(30_000);
+      assertThat(topic.awaitErasure(started.required("id").asString())).isEqualTo(30_000);
+      assertThat(topic.get("/queue/q").required("cancelled").asLong()).isBetween(1L, 29_999L);
+      topic.send("POST", "/queue/q/cancel", "{'topic':'t','partition':0,'offset':59000}").ok(200);
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void successiveErasuresMergeTheSegmentsThatTheyHaveClosed() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server);
+      KeyedTopic events = KeyedTopic.create(server.api(), "t", "'partitions':1");
+
+      for (int round = 0; round < 6; round++) {
+        events.publish(2 * round, 2 * round + 2, i -> i % 2 == 0 ? "'key':'bob'" : "'key':'ann'");
+        assertThat(topic.awaitErasure(topic.startErasure())).isOne();
+      }
+
+      assertThat(ErasableTopic.segments(server.deployment(), 0)).hasSizeLessThanOrEqualTo(4);
+      assertThat(KeyedTopic.valuesOf(topic.read("t", 0))).containsExactly(0, 2, 4, 6, 8, 10);
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void restoresFromAOneOffBackupRepeatTheErasuresOfTheRunningCluster() throws IOException {
+    try (var server = EmbeddedDeployment.openWithBucket(data.resolve("a"), new MemoryStore())) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.publish(0, 3);
+      Path copy = data.resolve("copy");
+      String time =
+          topic
+              .send("POST", "/cluster/c/backup?to=" + copy, "{}")
+              .ok(200)
+              .required("time")
+              .asString();
+      String id = topic.startErasure();
+      topic.awaitErasure(id);
+      String source = "cluster=c&from=" + copy + "&at=" + time;
+
+      assertRepeated(server.api().restore(source + "&topics=t&as=copy", "{}"));
+      assertThat(topic.keys("copy", 0)).hasSize(9).containsOnly("bob");
+
+      assertRepeated(server.api().restore(source + "&rewind=true&force=true", "{}"));
+      assertThat(topic.keys("t", 0)).hasSize(9).containsOnly("bob");
+      assertThat(topic.awaitErasure(id)).isEqualTo(6);
+    }
+  }
+
   private static void assertTakesOnlyBobsJobs(ErasableTopic topic) {
     JsonNode taken =
         topic.send("POST", "/queue/q/take", "{'max_events':10,'wait_ms':50000}").ok(200);
@@ -156,6 +225,7 @@ class KeyErasureTest {
     for (String body : List.of("{}", "{'keys':[]}", "{'keys':null}", "{'keys':['']}", tooMany)) {
       topic.send("POST", "/topic/t/erasures", body).invalid("keys");
     }
+    topic.send("POST", "/topic/t/erasures", "{'keys':['a\\udc00']}").invalid("keys");
     topic.send("POST", "/topic/t/erasures", "{'keys_base64':['?']}").invalid("keys_base64");
     topic.send("POST", "/topic/u/erasures", "{'keys':['k']}").problem(404, "topic_not_found");
     topic.send("GET", "/topic/t/erasures/none", null).problem(404, "erasure_not_found");
@@ -211,9 +281,7 @@ class KeyErasureTest {
       assertThat(topic.keys("copy", 0)).hasSize(9).containsOnly("bob");
 
       String rewind = "cluster=c&rewind=true&at=";
-      api.restore(rewind + before, "{}")
-          .problem(503, "not_ready"); // The bucket lacked the erasure.
-      assertRepeated(api.restore(rewind + before, "{}"));
+      assertRepeated(api.restore(rewind + before, "{}")); // The bucket lacked the erasure.
       assertThat(topic.keys("t", 0)).hasSize(9).containsOnly("bob");
       topic.publish(0, 1); // These events get offsets that the request had covered.
       assertThat(topic.awaitErasure(id)).isEqualTo(6);
