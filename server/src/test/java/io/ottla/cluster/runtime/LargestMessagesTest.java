@@ -119,7 +119,9 @@ class LargestMessagesTest {
 
   private void addBackupMessages() {
     // Its erasures take less space than that text: they are limited to 1% of the heap.
-    add(MessageShape.of(BackupDamage.MAX_OBJECTS, 1).withText(1024), "stage_restore cancel_restore");
+    add(
+        MessageShape.of(BackupDamage.MAX_OBJECTS, 1).withText(1024),
+        "stage_restore cancel_restore");
     add(
         MessageShape.of(ClusterIdentity.MAX_BROKERS + 1),
         "backup_inspect backup_hold backup_release backup_announce backup_upload_snapshot"

@@ -89,6 +89,10 @@ public final class SingleBrokerFixture implements AutoCloseable {
     return unwrap(deployment.cluster(Optional.of("c1")));
   }
 
+  public Deployment deployment() {
+    return deployment;
+  }
+
   /** Starts the Kafka listener and returns its address as {@code host:port}. */
   public String listen() {
     return listen(false);

@@ -1,6 +1,7 @@
 package io.ottla.kafka.handler.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.request.Call;
@@ -10,6 +11,7 @@ import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.service.admin.Erasures;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.TimestampType;
@@ -30,6 +32,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
@@ -301,6 +304,27 @@ class ProduceTest {
     assertThat(error(topic, idempotentBatch(id, 2, 0, "w0"))).isEqualTo(Errors.NONE);
 
     assertThat(storedValues(topic)).containsExactly("v0", "v1", "v2", "v3", "v4", "v5", "w0");
+  }
+
+  @Test
+  void retryAfterAnErasureDoesNotBringTheEventBack() throws Exception {
+    Topic topic = createTopic("erased");
+    long id = initProducerId();
+    byte[] key = "ann".getBytes(StandardCharsets.UTF_8);
+    ByteBuffer batch =
+        MemoryRecords.withIdempotentRecords(
+                Compression.NONE, id, (short) 0, 0, new SimpleRecord(1_000, key, key))
+            .buffer();
+    assertThat(error(topic, copy(batch))).isEqualTo(Errors.NONE);
+    var request =
+        new Erasures.ErasureRequest(Optional.empty(), "erased", List.of(key), false, false);
+    assertThat(new Erasures(broker.deployment()).start(request).toOptional()).isPresent();
+    await().until(() -> broker.cluster().view().erasures().runningIn(topic.id()).isEmpty());
+
+    assertThat(send(9, topic, batch).baseOffset()).isZero();
+
+    assertThat(send(9, topic, idempotentBatch(id, 0, 1, "next")).baseOffset()).isOne();
+    assertThat(storedValues(topic)).as("values in the first segment").isEmpty();
   }
 
   @Test
