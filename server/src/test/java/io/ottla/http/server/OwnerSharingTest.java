@@ -55,6 +55,11 @@ class OwnerSharingTest {
   private final AtomicInteger waitingRequests = new AtomicInteger();
   private final CountDownLatch testEnded = new CountDownLatch(1);
   private final List<AttackSocket> sockets = new ArrayList<>();
+  private final SlowClientMonitor slowClients =
+      SlowClientMonitor.start(
+          new SlowClientMonitor.HttpTimeouts(HOUR, HOUR, HOUR, RESPONSE_POOL_BYTES),
+          nanoTime::get,
+          HOUR);
   private final HttpServer server = start();
 
   /**
@@ -131,10 +136,7 @@ class OwnerSharingTest {
                 Route.of("POST", "/fields", parses).requires(Action.PRODUCE),
                 Route.of("POST", "/large", reservesNothing).requires(Action.PRODUCE),
                 Route.of("POST", "/public", reservesNothing).allowAnonymous())),
-        SlowClientMonitor.start(
-            new SlowClientMonitor.HttpTimeouts(HOUR, HOUR, HOUR, RESPONSE_POOL_BYTES),
-            nanoTime::get,
-            HOUR));
+        slowClients);
   }
 
   @AfterEach
@@ -222,22 +224,12 @@ class OwnerSharingTest {
 
   @Test
   void responseWithoutMemoryIsReplacedByAnErrorThatStatesItsStatus() throws IOException {
-    byte[] request = post("hostile", "/large", "");
-    for (int i = 0; i < 6; i++) {
-      connect().sendInBackground(request, request.length, 1);
-    }
-    AttackSocket reader = connect();
+    // Unlike that of stalled clients, this memory cannot be freed by an eviction.
+    assertThat(slowClients.responsePool().tryReserve(RESPONSE_POOL_BYTES - LARGE_BYTES)).isTrue();
 
-    // A slow machine lets the stalled clients be evicted, so they are replaced.
-    Response response =
-        await()
-            .until(
-                () -> {
-                  connect().sendInBackground(request, request.length, 1);
-                  return reader.exchange(request);
-                },
-                candidate -> candidate.status() == 503);
+    Response response = connect().exchange(post("owner", "/large", ""));
 
+    assertThat(response.status()).isEqualTo(503);
     assertThat(response.bodyStart()).contains("The request was processed, with status 200");
   }
 
