@@ -102,8 +102,8 @@ final class ReplayEraser {
       case Step.AwaitTransaction() -> skip(targets, run);
       case Step.Roll(var command) -> {
         apply(command);
-        boolean isRefused = replica.segments().getLast().baseOffset() == command.baseOffset();
-        yield isRefused ? skip(targets, run) : Map.of();
+        boolean isRejected = replica.segments().getLast().baseOffset() == command.baseOffset();
+        yield isRejected ? skip(targets, run) : Map.of();
       }
       case Step.Recall(long firstOffset, long nextOffset) -> {
         while (replica.hasOffloaded(firstOffset, nextOffset)) {

@@ -72,7 +72,7 @@ public final class ErasedJobs {
                 byQueue.isEmpty()
                     ? ServiceResult.ok(done)
                     : ServiceResult.rejected(
-                        QueueLosses.refuseErasure(
+                        QueueLosses.rejectErasure(
                             cluster,
                             topic,
                             byQueue.values().stream().reduce(JobCount.NONE, JobCount::plus),

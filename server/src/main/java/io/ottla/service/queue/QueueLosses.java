@@ -186,7 +186,7 @@ public final class QueueLosses {
     }
     return queues.isEmpty()
         ? ServiceResult.ok(Done.DONE)
-        : ServiceResult.rejected(refuse(total, queues));
+        : ServiceResult.rejected(reject(total, queues));
   }
 
   private boolean stillExists(QueuePartition partition) {
@@ -195,15 +195,15 @@ public final class QueueLosses {
   }
 
   /** Returns the error of {@link #check} for the jobs that {@link ErasedJobs} has counted. */
-  static ServiceError refuseErasure(
+  static ServiceError rejectErasure(
       ServingCluster cluster, Topic topic, JobCount total, SortedSet<String> queues) {
     return ofAllJobs(cluster, "erasing these keys from topic " + topic.name(), List.of())
-        .refuse(total, queues)
+        .reject(total, queues)
         .inField("force");
   }
 
   /** Also logs the reason, because some Kafka responses have no field for it. */
-  private ServiceError refuse(JobCount total, SortedSet<String> queues) {
+  private ServiceError reject(JobCount total, SortedSet<String> queues) {
     String names = queues.stream().limit(MAX_NAMED_QUEUES).collect(Collectors.joining(", "));
     String detail =
         "%s would remove %s and %s of %s: finish or cancel jobs and discard dead letters, or %s"

@@ -41,9 +41,9 @@ class ErasedJobsTest {
     post("ack", "'release':" + take() + ",'reason':'quotes ann','delay_ms':3600000");
     JsonNode lease = take();
 
-    Api.Response refusal = queue.send("POST", "/topic/$/erasures", "{'keys':['ann']}");
-    refusal.problem(409, "data_loss_not_allowed");
-    assertThat(refusal.text()).contains("4 unfinished jobs and 1 dead letter of " + queue.name());
+    Api.Response rejection = queue.send("POST", "/topic/$/erasures", "{'keys':['ann']}");
+    rejection.problem(409, "data_loss_not_allowed");
+    assertThat(rejection.text()).contains("4 unfinished jobs and 1 dead letter of " + queue.name());
     JsonNode erasure = erase(",'force':true");
 
     assertThat(erasure.get("cancelled_jobs").asInt()).isEqualTo(5);
