@@ -2,6 +2,7 @@ package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Topic;
+import io.ottla.storage.segment.LeaderEpochCache.EpochEndOffset;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,19 +17,26 @@ public final class EndOffsets {
    * @return {@code NO_LEADER} if a partition is unavailable
    */
   public static ServiceResult<List<Long>> of(ServingCluster cluster, Topic topic) {
+    return withEpochs(cluster, topic)
+        .map(ends -> ends.stream().map(EpochEndOffset::endOffset).toList());
+  }
+
+  /** Like {@link #of}, with a leader epoch that none of those appends exceeds. */
+  public static ServiceResult<List<EpochEndOffset>> withEpochs(
+      ServingCluster cluster, Topic topic) {
     long startNanos = System.nanoTime();
-    List<Long> endOffsets = new ArrayList<>();
+    List<EpochEndOffset> endOffsets = new ArrayList<>();
     for (int group : cluster.view().topic(topic.id()).orElse(topic).groupOfPartition()) {
       int partition = endOffsets.size();
-      var offsets =
+      var end =
           cluster
               .dataGroup(group)
               .leaderReader(startNanos)
-              .flatMap(reader -> reader.offsets(topic.id(), partition));
-      if (offsets.isEmpty()) {
+              .flatMap(reader -> reader.endOfEpoch(topic.id(), partition, Integer.MAX_VALUE));
+      if (end.isEmpty()) {
         return DataGroup.noLeader(group);
       }
-      endOffsets.add(offsets.get().logEndOffset());
+      endOffsets.add(end.get());
     }
     return ServiceResult.ok(endOffsets);
   }

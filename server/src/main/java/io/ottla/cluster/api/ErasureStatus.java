@@ -3,7 +3,6 @@ package io.ottla.cluster.api;
 import io.ottla.state.datagroup.ErasureDelay;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.Topic;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,25 +18,32 @@ import java.util.TreeMap;
  * @param remainingOffsets the number of offsets that are yet to be examined; empty if a leader did
  *     not respond
  * @param delays why partitions make no progress, by partition
+ * @param endOffsets where it ends in each partition; empty unless it is running and all leaders
+ *     responded
  */
 public record ErasureStatus(
     Erasure erasure,
     long erasedEvents,
     OptionalLong remainingOffsets,
-    SortedMap<Integer, ErasureDelay> delays) {
+    SortedMap<Integer, ErasureDelay> delays,
+    List<Long> endOffsets) {
   /** The progress in one partition. Immutable. */
   public record OfPartition(
-      int partition, long remainingOffsets, long erasedEvents, Optional<ErasureDelay> delay) {}
+      int partition,
+      long endOffset,
+      long remainingOffsets,
+      long erasedEvents,
+      Optional<ErasureDelay> delay) {}
 
   /** Returns the status of an erasure. Blocks to query the leaders if it is running. */
   public static ErasureStatus of(ServingCluster cluster, Erasure erasure) {
     Topic topic = cluster.view().topic(erasure.topicId()).orElse(null);
     if (!erasure.isRunning() || topic == null) {
       return new ErasureStatus(
-          erasure, erasure.erasedEvents(), OptionalLong.of(0), new TreeMap<>());
+          erasure, erasure.erasedEvents(), OptionalLong.of(0), new TreeMap<>(), List.of());
     }
     var query = new LeaderQuery.DescribeErasure(topic.id(), erasure.id(), erasure.bound());
-    Map<Integer, OfPartition> reports = new HashMap<>();
+    Map<Integer, OfPartition> reports = new TreeMap<>();
     for (int group : Set.copyOf(topic.groupOfPartition())) {
       cluster
           .dataGroup(group)
@@ -57,12 +63,14 @@ public record ErasureStatus(
         delays.put(partition, report.delay().get());
       }
     }
+    long erasedEvents = reports.values().stream().mapToLong(OfPartition::erasedEvents).sum();
     long remaining = reports.values().stream().mapToLong(OfPartition::remainingOffsets).sum();
     return new ErasureStatus(
         erasure,
-        reports.values().stream().mapToLong(OfPartition::erasedEvents).sum(),
+        Math.max(erasure.erasedEvents(), erasedEvents),
         isKnown ? OptionalLong.of(remaining) : OptionalLong.empty(),
-        delays);
+        delays,
+        isKnown ? reports.values().stream().map(OfPartition::endOffset).toList() : List.of());
   }
 
   /** Returns whether no partition has events of the erasure any longer. */

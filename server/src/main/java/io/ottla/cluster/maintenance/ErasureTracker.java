@@ -9,6 +9,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ErasureDeadline;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.Rollback;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -20,9 +21,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes the erasures by key whose partitions have finished, and removes those that no restore
- * can need any longer. Does nothing except on the controller. Confined to one thread, except that
- * any thread may call {@link #overdue}.
+ * Completes the erasures by key whose partitions have finished, reopens those that an unclean
+ * recovery may have undone, and removes those that no restore can need any longer. Does nothing
+ * except on the controller. Confined to one thread, except that any thread may call {@link
+ * #overdue}.
  */
 final class ErasureTracker {
   private static final Logger LOG = LoggerFactory.getLogger(ErasureTracker.class);
@@ -63,8 +65,12 @@ final class ErasureTracker {
     if (!cluster.isController() || !cluster.isViewCurrent()) {
       return IdleTracker.MAX_SLEEP;
     }
+    List<Rollback> rollbacks = cluster.rollbacks();
+    if (!reopen(rollbacks)) {
+      return Duration.ZERO;
+    }
     Map<UUID, List<Erasure>> running = cluster.view().erasures().runningByTopic();
-    running.values().forEach(this::completeOldest);
+    running.values().forEach(ofTopic -> completeOldest(ofTopic, rollbacks));
     if (cluster.clock().millis() >= nextExpiryMs) {
       nextExpiryMs = cluster.clock().millis() + EXPIRY_INTERVAL.toMillis();
       expire();
@@ -72,12 +78,25 @@ final class ErasureTracker {
     return running.isEmpty() ? EXPIRY_INTERVAL : Duration.ZERO;
   }
 
+  /** Returns false if that is needed, but may have failed. */
+  private boolean reopen(List<Rollback> rollbacks) {
+    if (rollbacks.isEmpty()
+        || cluster.view().erasures().all().stream()
+            .noneMatch(each -> each.mayBeUndone(rollbacks))) {
+      return true;
+    }
+    LOG.info("repeating erasures by key after an unclean recovery: cluster={}", cluster.name());
+    return submit(new MetadataCommand.ReopenErasures(rollbacks));
+  }
+
   /** Completes erasures in order, as their partitions finish them. */
-  private void completeOldest(List<Erasure> ofTopic) {
+  private void completeOldest(List<Erasure> ofTopic, List<Rollback> rollbacks) {
     for (Erasure erasure : ofTopic) {
       ErasureStatus status = ErasureStatus.of(cluster, erasure);
-      if (!status.isFinished()
-          || !submit(new MetadataCommand.CompleteErasure(erasure.id(), status.erasedEvents()))) {
+      var command =
+          new MetadataCommand.CompleteErasure(
+              erasure.id(), status.erasedEvents(), status.endOffsets(), rollbacks);
+      if (!status.isFinished() || !submit(command)) {
         return;
       }
       LOG.info(

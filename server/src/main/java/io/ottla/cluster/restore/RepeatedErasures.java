@@ -2,7 +2,6 @@ package io.ottla.cluster.restore;
 
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Erasure;
-import io.ottla.state.metadata.ErasureBound;
 import io.ottla.state.metadata.Topic;
 import java.util.HashSet;
 import java.util.List;
@@ -21,7 +20,7 @@ import java.util.stream.Stream;
  * the id.
  *
  * @param restored the metadata of the restore point
- * @param later the erasures that were requested after the restore point
+ * @param later the erasures that were requested or completed after the restore point
  */
 public record RepeatedErasures(ClusterView restored, List<Erasure> later) {
   /**
@@ -38,10 +37,18 @@ public record RepeatedErasures(ClusterView restored, List<Erasure> later) {
         restored,
         newest.stream()
             .flatMap(view -> view.erasures().all().stream())
-            .filter(erasure -> restored.erasures().find(erasure.id()).isEmpty())
+            .filter(erasure -> isLater(erasure, restored))
             .filter(erasure -> erasure.isRunning() || erasure.changedAtMs() >= expiredBeforeMs)
             .filter(erasure -> ids.add(erasure.id()))
             .toList());
+  }
+
+  private static boolean isLater(Erasure erasure, ClusterView restored) {
+    return restored
+        .erasures()
+        .find(erasure.id())
+        .map(known -> known.isRunning() && !erasure.isRunning())
+        .orElse(true);
   }
 
   /**
@@ -56,8 +63,9 @@ public record RepeatedErasures(ClusterView restored, List<Erasure> later) {
     return Stream.concat(
             restored.erasures().runningByTopic().getOrDefault(topic.id(), List.of()).stream(),
             later.stream()
+                .filter(each -> restored.erasures().find(each.id()).isEmpty())
                 .filter(each -> each.topic().equals(topic.name()) || each.topic().equals(newName))
-                .map(each -> each.repeatedIn(topic, ErasureBound.ofEpoch(lastEpoch), guardedMs)))
+                .map(each -> each.repeatedIn(topic, lastEpoch, guardedMs)))
         .toList();
   }
 
@@ -68,7 +76,10 @@ public record RepeatedErasures(ClusterView restored, List<Erasure> later) {
 
   /** Returns whether all erasures that another instance repeats are among these. */
   public boolean includes(RepeatedErasures other) {
-    Set<UUID> ids = later.stream().map(Erasure::id).collect(Collectors.toSet());
-    return other.later.stream().map(Erasure::id).allMatch(ids::contains);
+    return laterIds().containsAll(other.laterIds());
+  }
+
+  Set<UUID> laterIds() {
+    return later.stream().map(Erasure::id).collect(Collectors.toSet());
   }
 }

@@ -62,6 +62,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.IntFunction;
 
 /**
  * The state machines of some groups at a restore point, outside Raft. Not thread-safe.
@@ -106,15 +107,17 @@ final class Replay implements AutoCloseable {
 
   /** Brings these groups to the cut, with all their events. Called once. */
   void load(Set<Integer> groups, RestoreProgress progress) throws IOException {
-    load(groups, RestoreScope.ALL, progress);
+    load(groups, _ -> RestoreScope.ALL, progress);
   }
 
-  /** Like {@link #load(Set, RestoreProgress)}, with only the events in a scope. */
-  void load(Set<Integer> groups, RestoreScope scope, RestoreProgress progress) throws IOException {
+  /** Like {@link #load(Set, RestoreProgress)}, with only the events in each group's scope. */
+  void load(Set<Integer> groups, IntFunction<RestoreScope> scopes, RestoreProgress progress)
+      throws IOException {
     ClusterArchive archive = chain.archive();
     long snapshotBytes = 0;
     for (int group : groups) {
-      snapshotBytes += new SnapshotFiles(archive, readSnapshot(group), scope).sizeBytes();
+      snapshotBytes +=
+          new SnapshotFiles(archive, readSnapshot(group), scopes.apply(group)).sizeBytes();
     }
     long walBytes =
         chain.wal().stream()
@@ -131,7 +134,7 @@ final class Replay implements AutoCloseable {
         if (group == METADATA_GROUP) {
           metadata.loadSnapshot();
         } else {
-          memory.enforce(() -> loadDataGroup(group, scope, openFiles, downloaded));
+          memory.enforce(() -> loadDataGroup(group, scopes.apply(group), openFiles, downloaded));
         }
       } catch (IllegalArgumentException e) {
         throw invalidState(group, e);

@@ -3,7 +3,6 @@ package io.ottla.cluster.restore;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand;
-import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.ErasurePlanner;
 import io.ottla.state.datagroup.ErasurePlanner.Step;
 import io.ottla.state.datagroup.ErasurePlanner.Target;
@@ -13,9 +12,11 @@ import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -32,8 +33,8 @@ final class ReplayEraser {
   private final PartitionReplica replica;
   private final boolean mustFinish;
 
-  /** Whether a run has been left to the restored cluster, which must then continue there. */
-  private boolean hasSkipped;
+  /** Where the last run ends that each erasure has left to the restored cluster. */
+  private final Map<UUID, Long> skippedTo = new HashMap<>();
 
   private ReplayEraser(Replay replay, int group, PartitionReplica replica, boolean mustFinish) {
     this.replay = replay;
@@ -43,33 +44,63 @@ final class ReplayEraser {
   }
 
   /**
-   * Erases in all partitions of a topic that the replay has.
+   * Finishes erasures in all partitions of a topic, or fails. Recalls offloaded segments.
    *
    * @param erasures oldest first
-   * @param mustFinish whether to recall offloaded segments, and to fail on corrupt ones. Otherwise
-   *     both are left to the restored cluster, as are those with an open transaction
    */
-  static void erase(
-      Replay replay,
-      Topic topic,
-      List<Erasure> erasures,
-      boolean mustFinish,
-      RestoreProgress progress)
+  static void finish(Replay replay, Topic topic, List<Erasure> erasures, RestoreProgress progress)
       throws IOException {
-    for (int group : replay.dataGroupNumbers()) {
-      DataGroupStateMachine state = replay.dataGroup(group);
-      for (int partition = 0; partition < topic.partitions(); partition++) {
-        PartitionReplica replica = state.partition(topic.id(), partition).orElse(null);
-        if (replica != null) {
-          new ReplayEraser(replay, group, replica, mustFinish)
-              .run(ErasurePlanner.targetsOf(state, replica, erasures), progress);
-        }
-      }
+    for (ReplayEraser eraser : ofPartitions(replay, replay.dataGroupNumbers(), topic, true)) {
+      eraser.run(erasures, progress);
     }
   }
 
-  private void run(List<Target> initial, RestoreProgress progress) throws IOException {
-    List<Target> targets = initial;
+  /**
+   * Like {@link #finish}, but only in some groups. Leaves offloaded and corrupt segments, and those
+   * with an open transaction, to the restored cluster.
+   *
+   * @param hiding the erasures whose remaining events must not be read meanwhile
+   */
+  static void begin(
+      Replay replay,
+      List<Integer> groups,
+      Topic topic,
+      List<Erasure> erasures,
+      Set<UUID> hiding,
+      RestoreProgress progress)
+      throws IOException {
+    for (ReplayEraser eraser : ofPartitions(replay, groups, topic, false)) {
+      eraser.run(erasures, progress);
+      eraser.hideSkipped(hiding);
+    }
+  }
+
+  private static List<ReplayEraser> ofPartitions(
+      Replay replay, List<Integer> groups, Topic topic, boolean mustFinish) {
+    List<ReplayEraser> erasers = new ArrayList<>();
+    for (int group : groups) {
+      for (int partition = 0; partition < topic.partitions(); partition++) {
+        replay
+            .dataGroup(group)
+            .partition(topic.id(), partition)
+            .ifPresent(
+                replica -> erasers.add(new ReplayEraser(replay, group, replica, mustFinish)));
+      }
+    }
+    return erasers;
+  }
+
+  private void hideSkipped(Set<UUID> hiding) throws IOException {
+    Map<UUID, ErasureProgress> hidden = new HashMap<>();
+    skippedTo.forEach((id, endOffset) -> hidden.put(id, new ErasureProgress(0, 0, endOffset)));
+    hidden.keySet().retainAll(hiding);
+    if (!hidden.isEmpty()) {
+      apply(new DataCommand.AdvanceErasures(replica.topicId(), replica.partition(), hidden));
+    }
+  }
+
+  private void run(List<Erasure> erasures, RestoreProgress progress) throws IOException {
+    List<Target> targets = ErasurePlanner.targetsOf(replay.dataGroup(group), replica, erasures);
     while (!targets.isEmpty()) {
       progress.report("repeating erasures", 0, 0);
       Map<UUID, ErasureProgress> step = step(targets);
@@ -112,13 +143,13 @@ final class ReplayEraser {
         yield Map.of();
       }
       case Step.Advance(var command) -> {
-        if (!hasSkipped) {
+        if (skippedTo.isEmpty()) {
           apply(command);
         }
         yield command.progress();
       }
       case Step.Rewrite(var command) -> {
-        apply(hasSkipped ? withCountsOnly(command) : command);
+        apply(skippedTo.isEmpty() ? command : withCountsOnly(command));
         replay.deleteObsoleteFiles(group);
         yield command.progress();
       }
@@ -133,7 +164,11 @@ final class ReplayEraser {
           "cannot repeat an erasure in partition %d of topic %s at offset %d"
               .formatted(replica.partition(), replica.topicName(), run.firstOffset()));
     }
-    hasSkipped = true;
+    for (Target target : targets) {
+      if (target.fromOffset() >= run.firstOffset() && target.fromOffset() < run.nextOffset()) {
+        skippedTo.merge(target.id(), Math.min(run.nextOffset(), target.endOffset()), Math::max);
+      }
+    }
     return targets.stream()
         .filter(target -> target.fromOffset() >= run.firstOffset())
         .collect(Collectors.toMap(Target::id, _ -> new ErasureProgress(run.nextOffset(), 0)));

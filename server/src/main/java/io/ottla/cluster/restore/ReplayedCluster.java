@@ -85,7 +85,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
           backup.chain().restorePoint().groups().stream()
               .map(GroupCut::group)
               .collect(Collectors.toSet()),
-          scope,
+          _ -> scope,
           progress);
       deliverOutboxes(replay);
       List<OpenTransaction> undecided =
@@ -277,7 +277,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
     for (Topic topic : topics) {
       List<Erasure> erasures =
           repeated.in(topic, newName.orElse(topic.name()), Integer.MAX_VALUE, 0);
-      ReplayEraser.erase(replay, topic, erasures, /* mustFinish= */ true, progress);
+      ReplayEraser.finish(replay, topic, erasures, progress);
       count += erasures.size();
     }
     summary = summary.withRepeatedErasures(count);

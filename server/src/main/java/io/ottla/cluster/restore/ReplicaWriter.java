@@ -15,7 +15,6 @@ import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.replication.rebuild.ReplicaBootstrap;
 import io.ottla.state.datagroup.OfflineDataGroup;
 import io.ottla.state.metadata.BackupDamage;
-import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -28,12 +27,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -81,13 +83,11 @@ final class ReplicaWriter {
             request.counters().term(),
             ReplayMemory.of(freeStateBytes, replicasPerGroup))) {
       requireSpace(groups);
-      var scope = new RestoreScope(Optional.empty(), Set.copyOf(request.damagedKeys()), List.of());
-      replay.load(
-          groups.stream().map(GroupSpec::number).collect(Collectors.toSet()), scope, progress);
+      load(replay, groups);
       giveUpLostJobs(replay);
       recordLoss(replay);
       replay.fenceTransactionalIds();
-      repeatErasures(replay);
+      repeatErasures(replay, groups);
       replay.fenceConsumers();
       for (GroupSpec group : groups) {
         if (group.number() == METADATA_GROUP) {
@@ -100,24 +100,42 @@ final class ReplicaWriter {
   }
 
   /**
-   * Starts the later erasures in the restored cluster, and does at once what needs no offloaded
-   * segment.
+   * An erasure covers the events in the outboxes of all groups. If there is one to repeat, the
+   * groups of other nodes are therefore replayed too, without their events.
    */
-  private void repeatErasures(Replay replay) throws IOException {
-    var repeated = new RepeatedErasures(SelectedBackup.readMetadata(chain), request.erasures());
-    ClusterIdentity identity = request.identity();
-    boolean hasAllGroups =
-        !identity.usesCells() || identity.brokers().size() == ClusterLayout.CELL_BROKERS;
-    if (hasAllGroups && repeated.count() > 0) {
-      ReplayedCluster.deliverOutboxes(replay); // They may have events of the keys.
+  private void load(Replay replay, List<GroupSpec> localGroups) throws IOException {
+    Set<Integer> local = localGroups.stream().map(GroupSpec::number).collect(Collectors.toSet());
+    Set<Integer> replayed = new HashSet<>(local);
+    if (!request.erasures().isEmpty()) {
+      IntStream.rangeClosed(1, request.identity().dataGroupCount()).forEach(replayed::add);
     }
+    var scope = new RestoreScope(Optional.empty(), Set.copyOf(request.damagedKeys()), List.of());
+    replay.load(
+        replayed, group -> local.contains(group) ? scope : RestoreScope.NO_EVENTS, progress);
+  }
+
+  /**
+   * Starts the later erasures in the restored cluster, and does at once what needs no offloaded
+   * segment. The rest is hidden from readers until the cluster has erased it.
+   */
+  private void repeatErasures(Replay replay, List<GroupSpec> localGroups) throws IOException {
+    var repeated = new RepeatedErasures(SelectedBackup.readMetadata(chain), request.erasures());
+    if (!repeated.later().isEmpty()) {
+      ReplayedCluster.deliverOutboxes(replay);
+    }
+    List<Integer> groups =
+        localGroups.stream()
+            .map(GroupSpec::number)
+            .filter(group -> group != METADATA_GROUP)
+            .toList();
     int lastEpoch = Math.toIntExact(request.counters().term());
-    long nowMs = identity.backupPeriods().getLast().toMs();
+    long nowMs = request.identity().backupPeriods().getLast().toMs();
     // Those whose topics did not exist yet are kept for a restore that undoes this one.
     List<Erasure> kept = new ArrayList<>(repeated.later());
+    Set<UUID> hiding = repeated.laterIds();
     for (Topic topic : repeated.restored().topics()) {
       List<Erasure> erasures = repeated.in(topic, topic.name(), lastEpoch, nowMs);
-      ReplayEraser.erase(replay, topic, erasures, /* mustFinish= */ false, progress);
+      ReplayEraser.begin(replay, groups, topic, erasures, hiding, progress);
       kept.addAll(erasures);
     }
     if (!kept.isEmpty() && replay.metadata().view().identity().isPresent()) {

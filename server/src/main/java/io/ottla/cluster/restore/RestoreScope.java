@@ -18,6 +18,10 @@ public record RestoreScope(
   /** Requires every object. */
   public static final RestoreScope ALL = new RestoreScope(Optional.empty(), Set.of(), List.of());
 
+  /** Takes the state of a group, but none of its events. */
+  static final RestoreScope NO_EVENTS =
+      new RestoreScope(Optional.of(Set.of()), Set.of(), List.of());
+
   boolean includes(UUID topicId) {
     return topics.map(ids -> ids.contains(topicId)).orElse(true);
   }

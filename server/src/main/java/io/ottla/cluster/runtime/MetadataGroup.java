@@ -165,6 +165,7 @@ final class MetadataGroup {
           MetadataCommand.MarkRecovery _,
           MetadataCommand.StartErasure _,
           MetadataCommand.CompleteErasure _,
+          MetadataCommand.ReopenErasures _,
           MetadataCommand.ExpireErasures _,
           MetadataCommand.PutErasures _,
           MetadataCommand.SkipIds _,

@@ -50,13 +50,17 @@ record Rewind(Cluster cluster) {
         .map(point -> Instant.ofEpochMilli(point.timeMs()));
   }
 
-  /** Throws {@code NOT_READY} if an erasure by key has started since the rewind was planned. */
+  /**
+   * Throws {@code NOT_READY} if an erasure by key has started or ended since the rewind was
+   * planned.
+   */
   void requireKnown(RepeatedErasures planned, RestorePoint point) throws RestoreRejectedException {
     var current =
         RepeatedErasures.of(planned.restored(), point.guardedTimeMs(), List.of(cluster.view()));
     if (!planned.includes(current)) {
       throw new RestoreRejectedException(
-          ErrorCode.NOT_READY, "an erasure was requested during the rewind: repeat the rewind");
+          ErrorCode.NOT_READY,
+          "an erasure was requested or completed during the rewind: repeat the rewind");
     }
   }
 

@@ -17,6 +17,7 @@ import io.ottla.security.audit.OperationType;
 import io.ottla.service.queue.ErasedJobs;
 import io.ottla.service.transaction.Outboxes;
 import io.ottla.state.metadata.Erasure;
+import io.ottla.state.metadata.ErasureBound;
 import io.ottla.state.metadata.MetadataCommand.StartErasure;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
@@ -102,8 +103,10 @@ public final class Erasures {
               .retrySoon());
     }
     KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
-    return LeaderRetry.call(cluster, () -> EndOffsets.of(cluster, topic))
-        .then(ends -> removeJobs(cluster, topic, keys, ends, request.isForced(), audit))
+    return LeaderRetry.call(cluster, () -> EndOffsets.withEpochs(cluster, topic))
+        .map(ends -> ends.stream().map(end -> new ErasureBound.End(end.endOffset(), end.epoch())))
+        .map(ends -> new ErasureBound(ends.toList()))
+        .then(bound -> removeJobs(cluster, topic, keys, bound, request.isForced(), audit))
         .then(command -> submit(cluster, topic, command, audit))
         .then(id -> describe(cluster, topic, id.toString()));
   }
@@ -116,12 +119,12 @@ public final class Erasures {
       Cluster cluster,
       Topic topic,
       KeyDigests keys,
-      List<Long> endOffsets,
+      ErasureBound bound,
       boolean isForced,
       AuditedOperation audit) {
     LongFunction<StartErasure> command =
-        cancelled -> new StartErasure(UUID.randomUUID(), topic.id(), keys, endOffsets, cancelled);
-    var jobs = new ErasedJobs(cluster, topic, keys, endOffsets);
+        cancelled -> new StartErasure(UUID.randomUUID(), topic.id(), keys, bound, cancelled);
+    var jobs = new ErasedJobs(cluster, topic, keys, bound.offsets());
     return cluster
         .checkLimits(command.apply(0))
         .then(_ -> jobs.check(isForced))
@@ -189,6 +192,9 @@ public final class Erasures {
 
   /** The leaders drop their progress when an erasure is completed, which may happen meanwhile. */
   private static ErasureStatus statusOf(Cluster cluster, Erasure erasure) {
+    if (erasure.mayBeUndone(cluster.rollbacks())) { // The controller is about to reopen it.
+      return ErasureStatus.of(cluster, erasure.reopened(cluster.clock().millis()));
+    }
     ErasureStatus status = ErasureStatus.of(cluster, erasure);
     Erasure latest = cluster.view().erasures().find(erasure.id()).orElse(erasure);
     return latest.isRunning() ? status : ErasureStatus.of(cluster, latest);

@@ -224,10 +224,11 @@ public final class QueueReader {
       List<StoredRecord> records = batch == null ? List.of() : batch.records();
       long offset = firstOffset;
       int index = batch == null ? 0 : batch.indexOf(firstOffset);
-      while (offset < range.end()
+      while (batch != null
+          && offset < range.end()
           && index < records.size()
           && records.get(index).offset() == offset) {
-        if (isErased(partition, records.get(index))) {
+        if (isErased(partition, batch, records.get(index))) {
           unreadAcks.add(new Ack(AckType.SKIP, range.lease(), offset, offset + 1));
           return offset + 1;
         }
@@ -246,9 +247,9 @@ public final class QueueReader {
       return offset;
     }
 
-    private boolean isErased(QueuePartition partition, StoredRecord record) {
+    private boolean isErased(QueuePartition partition, DecodedBatch batch, StoredRecord record) {
       for (Erasure erasure : erasures) {
-        if (erasure.covers(partition.id().partition(), record)) {
+        if (erasure.covers(partition.id().partition(), batch.leaderEpoch(), record)) {
           return true;
         }
       }

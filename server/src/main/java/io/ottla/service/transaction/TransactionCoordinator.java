@@ -12,7 +12,7 @@ import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
 import io.ottla.state.datagroup.DataGroupTransactions;
-import io.ottla.state.transaction.Rollback;
+import io.ottla.state.metadata.Rollback;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
 import io.ottla.state.transaction.TransactionCommand.DeleteIds;

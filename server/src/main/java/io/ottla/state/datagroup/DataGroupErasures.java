@@ -35,8 +35,16 @@ public final class DataGroupErasures implements StateComponent {
       new ConcurrentSkipListMap<>(
           Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
 
-  private record PartitionState(long erasureCount, Map<UUID, ErasureProgress> progress) {
+  private record PartitionState(
+      long erasureCount, Map<UUID, ErasureProgress> progress, long readableFrom) {
     static final PartitionState EMPTY = new PartitionState(0, Map.of());
+
+    PartitionState(long erasureCount, Map<UUID, ErasureProgress> progress) {
+      this(
+          erasureCount,
+          progress,
+          progress.values().stream().mapToLong(ErasureProgress::readableFrom).max().orElse(0));
+    }
   }
 
   DataGroupErasures() {}
@@ -48,6 +56,11 @@ public final class DataGroupErasures implements StateComponent {
   /** See {@link PartitionReader#erasureCount}. */
   long erasureCount(PartitionId partition) {
     return stateOf(partition).erasureCount();
+  }
+
+  /** Returns the lowest offset that may be read; see {@link ErasureProgress#hiddenBelow}. */
+  long readableFrom(PartitionId partition) {
+    return stateOf(partition).readableFrom();
   }
 
   /** Returns the progress of an erasure, which is {@link ErasureProgress#NONE} if it has none. */

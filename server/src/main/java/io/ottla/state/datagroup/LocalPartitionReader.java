@@ -9,6 +9,7 @@ import io.ottla.state.partition.SegmentSource;
 import io.ottla.storage.log.LogReader;
 import io.ottla.storage.log.LogTimestamps;
 import io.ottla.storage.segment.BatchPosition;
+import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.ReadTarget;
@@ -40,6 +41,10 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
     PartitionReplica replica = stateMachine.find(topicId, partition);
     if (replica == null) {
       return new PartitionRead.NoSuchPartition();
+    }
+    long readableFrom = stateMachine.erasures().readableFrom(replica.id());
+    if (offset < readableFrom && offset >= replica.startOffset()) {
+      throw new BucketUnavailableException.ErasurePending(readableFrom);
     }
     try {
       LogReader log = replica.log().reader();

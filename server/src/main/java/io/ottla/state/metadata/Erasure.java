@@ -11,14 +11,14 @@ import java.util.UUID;
 
 /**
  * A request to erase the events of some keys from a topic. It is kept after its completion, so that
- * a restore to an earlier point can repeat it. Immutable.
+ * it can be repeated after a restore or an unclean recovery. Immutable.
  *
  * @param topic the name of the topic
- * @param bound covers no events once it is complete
  * @param requestedAtMs the wall-clock time of the request
  * @param completedAtMs the wall-clock time of the completion; empty while it is running
  * @param changedAtMs the guarded time at which it began to run or, later, was completed
- * @param erasedEvents 0 while it is running, because the data groups count them
+ * @param erasedEvents the count at its completion, or 0. Until then, the data groups count
+ * @param rollbacks the unclean recoveries that preceded its completion
  */
 public record Erasure(
     @JsonProperty("id") UUID id,
@@ -30,7 +30,8 @@ public record Erasure(
     @JsonProperty("completed_at_ms") Optional<Long> completedAtMs,
     @JsonProperty("changed_at_ms") long changedAtMs,
     @JsonProperty("erased_events") long erasedEvents,
-    @JsonProperty("cancelled_jobs") long cancelledJobs) {
+    @JsonProperty("cancelled_jobs") long cancelledJobs,
+    @JsonProperty("rollbacks") List<Rollback> rollbacks) {
   /** The maximum number of keys of one erasure. */
   public static final int MAX_KEYS = 10_000;
 
@@ -40,51 +41,84 @@ public record Erasure(
   /** The footprint of this record in a view, without its name and digests. */
   private static final int HEAP_BYTES = 400;
 
-  /** The footprint of an end offset, and of the progress in a partition. */
-  private static final int PARTITION_HEAP_BYTES = 128;
+  /** The footprint of an end of the bound, or of a rollback. */
+  private static final int ENTRY_HEAP_BYTES = 32;
+
+  /** The footprint of the progress in a partition. */
+  private static final int PROGRESS_HEAP_BYTES = 96;
+
+  public Erasure {
+    rollbacks = List.copyOf(rollbacks);
+  }
 
   public boolean isRunning() {
     return completedAtMs.isEmpty();
   }
 
-  /**
-   * Returns whether this erasure is running, and will remove a record of its topic. Always false
-   * for one that a restore repeats, because that has no end offsets.
-   */
-  public boolean covers(int partition, StoredRecord record) {
-    List<Long> endOffsets = bound.endOffsets();
-    return partition < endOffsets.size()
-        && record.offset() < endOffsets.get(partition)
-        && keys.matches(record.key());
+  /** Returns whether this erasure applies to a record of its topic. */
+  public boolean covers(int partition, int leaderEpoch, StoredRecord record) {
+    return bound.covers(partition, record.offset(), leaderEpoch) && keys.matches(record.key());
   }
 
-  /** Returns an erasure of the same keys that begins to run again, in a restored topic. */
-  public Erasure repeatedIn(Topic restored, ErasureBound restoredBound, long guardedMs) {
+  /**
+   * Returns whether an unclean recovery may have undone this erasure since its completion.
+   *
+   * @param known all unclean recoveries of the cluster
+   */
+  public boolean mayBeUndone(List<Rollback> known) {
+    return !isRunning() && !rollbacks.containsAll(known);
+  }
+
+  /**
+   * Returns an erasure of the same keys that begins to run again, in a restored topic.
+   *
+   * @param lastEpoch at least the leader epoch of all restored records, and below that of new ones
+   */
+  public Erasure repeatedIn(Topic restored, int lastEpoch, long guardedMs) {
     return new Erasure(
         id,
         restored.id(),
         restored.name(),
         keys,
-        restoredBound,
+        ErasureBound.ofEpoch(restored.partitions(), lastEpoch),
         requestedAtMs,
         Optional.empty(),
         guardedMs,
         0,
-        cancelledJobs);
+        cancelledJobs,
+        List.of());
   }
 
-  Erasure completed(long events, ClockReading now) {
+  /** Returns this erasure as it begins to run again, after an unclean recovery. */
+  public Erasure reopened(long guardedMs) {
     return new Erasure(
         id,
         topicId,
         topic,
         keys,
-        ErasureBound.NONE,
+        bound,
+        requestedAtMs,
+        Optional.empty(),
+        guardedMs,
+        erasedEvents,
+        cancelledJobs,
+        List.of());
+  }
+
+  /** One that was reopened has found only events that it had counted before. */
+  Erasure completed(MetadataCommand.CompleteErasure command, ClockReading now) {
+    return new Erasure(
+        id,
+        topicId,
+        topic,
+        keys,
+        bound.at(command.endOffsets()),
         requestedAtMs,
         Optional.of(now.wallMs()),
         now.guardedMs(),
-        events,
-        cancelledJobs);
+        Math.max(erasedEvents, command.erasedEvents()),
+        cancelledJobs,
+        command.rollbacks());
   }
 
   /** Returns what this erasure counts as in {@link StateKind#ERASURES}. */
@@ -92,6 +126,7 @@ public record Erasure(
     return HEAP_BYTES
         + topic.length()
         + (long) keys.size() * KeyDigests.DIGEST_BYTES
-        + (long) bound.endOffsets().size() * PARTITION_HEAP_BYTES;
+        + (long) rollbacks.size() * ENTRY_HEAP_BYTES
+        + (long) bound.ends().size() * (ENTRY_HEAP_BYTES + (isRunning() ? PROGRESS_HEAP_BYTES : 0));
   }
 }

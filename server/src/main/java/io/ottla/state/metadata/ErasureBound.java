@@ -2,47 +2,70 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.storage.segment.LeaderEpochCache;
+import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * Where the events that an {@link Erasure} covers end. Later ones are ordinary events. Immutable.
  *
- * @param endOffsets the exclusive end in each partition, as fixed by the request
- * @param lastEpoch if present, the erasure instead covers the records up to this leader epoch. A
- *     restore uses this, because no node need know the end offsets of all restored partitions
+ * <p>A restore or an unclean recovery moves a log backwards, and new events then reuse offsets.
+ * They have a higher leader epoch, so the bound stays valid.
+ *
+ * @param ends by partition number. A partition that was added later has none
  */
-public record ErasureBound(
-    @JsonProperty("end_offsets") List<Long> endOffsets,
-    @JsonProperty("last_epoch") Optional<Integer> lastEpoch) {
-  /** Covers no events. */
-  static final ErasureBound NONE = ofOffsets(List.of());
+public record ErasureBound(@JsonProperty("ends") List<End> ends) {
+  /**
+   * Covers the records of a partition that are within both limits. Immutable.
+   *
+   * @param offset exclusive
+   * @param leaderEpoch inclusive
+   */
+  public record End(
+      @JsonProperty("offset") long offset, @JsonProperty("leader_epoch") int leaderEpoch) {}
 
   public ErasureBound {
-    endOffsets = List.copyOf(endOffsets);
+    ends = List.copyOf(ends);
   }
 
-  public static ErasureBound ofOffsets(List<Long> endOffsets) {
-    return new ErasureBound(endOffsets, Optional.empty());
+  /** Covers all records up to a leader epoch, for a caller that does not know their offsets. */
+  public static ErasureBound ofEpoch(int partitions, int lastEpoch) {
+    return new ErasureBound(Collections.nCopies(partitions, new End(Long.MAX_VALUE, lastEpoch)));
   }
 
-  public static ErasureBound ofEpoch(int lastEpoch) {
-    return new ErasureBound(List.of(), Optional.of(lastEpoch));
+  /** Returns the offset of each end. */
+  public List<Long> offsets() {
+    return ends.stream().map(End::offset).toList();
+  }
+
+  boolean covers(int partition, long offset, int leaderEpoch) {
+    return partition < ends.size()
+        && offset < ends.get(partition).offset()
+        && leaderEpoch <= ends.get(partition).leaderEpoch();
   }
 
   /**
-   * Returns the exclusive end in a partition. It is 0 for one that was added later, and never
-   * exceeds the log end offset, which an unclean recovery may have lowered.
+   * Returns the exclusive end in a partition's log.
    *
    * @param epochs those of the log, read after its end offset
    */
   public long endOffset(int partition, long logEndOffset, LeaderEpochCache epochs) {
-    if (lastEpoch.isEmpty()) {
-      return Math.min(logEndOffset, partition < endOffsets.size() ? endOffsets.get(partition) : 0);
+    if (partition >= ends.size()) {
+      return 0;
     }
-    return epochs.epochs().stream()
-        .filter(start -> start.epoch() > lastEpoch.get())
-        .mapToLong(start -> start.startOffset())
-        .reduce(logEndOffset, Math::min);
+    End end = ends.get(partition);
+    long epochEndOffset = epochs.endOffsetFor(end.leaderEpoch(), logEndOffset).endOffset();
+    return Math.min(Math.min(end.offset(), logEndOffset), epochEndOffset);
+  }
+
+  /**
+   * Returns this bound with the results of {@link #endOffset} as its offsets. A log remembers only
+   * its latest epochs, so the epoch alone would cover later events in the long run.
+   */
+  public ErasureBound at(List<Long> endOffsets) {
+    return new ErasureBound(
+        IntStream.range(0, Math.min(ends.size(), endOffsets.size()))
+            .mapToObj(i -> new End(endOffsets.get(i), ends.get(i).leaderEpoch()))
+            .toList());
   }
 }

@@ -97,17 +97,26 @@ public final class ErasureTable {
                 topic.id(),
                 topic.name(),
                 start.keys(),
-                ErasureBound.ofOffsets(start.endOffsets()),
+                start.bound(),
                 now.wallMs(),
                 Optional.empty(),
                 now.guardedMs(),
                 0,
-                start.cancelledJobs()));
+                start.cancelledJobs(),
+                List.of()));
   }
 
-  ErasureTable complete(UUID id, long erasedEvents, ClockReading now) {
-    Erasure erasure = running.get(id);
-    return erasure == null ? this : with(List.of(erasure.completed(erasedEvents, now)));
+  ErasureTable complete(MetadataCommand.CompleteErasure command, ClockReading now) {
+    Erasure erasure = running.get(command.id());
+    return erasure == null ? this : with(List.of(erasure.completed(command, now)));
+  }
+
+  ErasureTable reopen(List<Rollback> rollbacks, ClockReading now) {
+    return with(
+        all().stream()
+            .filter(erasure -> erasure.mayBeUndone(rollbacks))
+            .map(erasure -> erasure.reopened(now.guardedMs()))
+            .toList());
   }
 
   ErasureTable expire(long beforeMs) {

@@ -191,8 +191,10 @@ public final class MetadataStateMachine implements ReplicatedState {
       case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
       case MetadataCommand.ChangeSchemas change -> changeSchemas(view, change);
       case MetadataCommand.StartErasure start -> startErasure(view, start, now);
-      case MetadataCommand.CompleteErasure(UUID id, long events) ->
-          setErasures(view, view.erasures().complete(id, events, now));
+      case MetadataCommand.CompleteErasure complete ->
+          setErasures(view, view.erasures().complete(complete, now));
+      case MetadataCommand.ReopenErasures reopen ->
+          setErasures(view, view.erasures().reopen(reopen.rollbacks(), now));
       case MetadataCommand.ExpireErasures(long beforeMs) ->
           setErasures(view, view.erasures().expire(beforeMs));
       case MetadataCommand.PutErasures put ->

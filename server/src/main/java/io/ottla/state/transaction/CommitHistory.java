@@ -1,6 +1,7 @@
 package io.ottla.state.transaction;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.state.metadata.Rollback;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

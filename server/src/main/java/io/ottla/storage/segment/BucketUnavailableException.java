@@ -15,6 +15,21 @@ public sealed class BucketUnavailableException extends IOException {
     super("cannot read offloaded events from object %s: %s".formatted(key, reason), cause);
   }
 
+  private BucketUnavailableException(String message) {
+    super(message);
+  }
+
+  /** Thrown while a restored cluster has yet to repeat an erasure by key in offloaded segments. */
+  public static final class ErasurePending extends BucketUnavailableException {
+    private static final long serialVersionUID = 1L;
+
+    public ErasurePending(long readableFrom) {
+      super(
+          "the events below offset %d cannot be read until an erasure by key has been repeated after the restore: see the topic's erasures"
+              .formatted(readableFrom));
+    }
+  }
+
   /** Thrown to a reader that chose not to wait for a download. Nothing has failed. */
   public static final class DownloadPending extends BucketUnavailableException {
     private static final long serialVersionUID = 1L;

@@ -41,6 +41,7 @@ import io.ottla.storage.segment.OpenFileCache;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +49,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** A backup of three data groups with one partition each, written entry by entry without Raft. */
+/** A backup of data groups with one partition each, written entry by entry without Raft. */
 final class ScriptedBackup {
   static final int GROUPS = 3;
   static final String TOPIC = "t";
@@ -58,14 +59,23 @@ final class ScriptedBackup {
   final ClusterArchive archive;
   private final List<ReplicatedState> groups = new ArrayList<>();
   private final List<SnapshotRef> snapshots = new ArrayList<>();
-  private final long[] indexes = new long[GROUPS + 1];
-  private final long[] archivedIndexes = new long[GROUPS + 1];
+  private final long[] indexes;
+  private final long[] archivedIndexes;
+  private final int groupCount;
   private final ByteArrayOutputStream wal = new ByteArrayOutputStream();
   private long restorePoints;
 
   ScriptedBackup() throws IOException {
+    this(GROUPS);
+  }
+
+  /** Creates the backup of a cluster, which has cells if it has more than three groups. */
+  ScriptedBackup(int groupCount) throws IOException {
+    this.groupCount = groupCount;
+    this.indexes = new long[groupCount + 1];
+    this.archivedIndexes = new long[groupCount + 1];
     var brokers =
-        IntStream.rangeClosed(1, GROUPS)
+        IntStream.rangeClosed(1, groupCount)
             .mapToObj(id -> new ClusterIdentity.BrokerIdentity(id, "host", 1, 0))
             .toList();
     var identity =
@@ -79,7 +89,7 @@ final class ScriptedBackup {
             new UUID(2, 2),
             brokers,
             0,
-            false,
+            groupCount > GROUPS,
             List.of(),
             Optional.empty(),
             Precedence.FIRST);
@@ -90,10 +100,11 @@ final class ScriptedBackup {
     apply(
         0,
         MetadataCodec.encode(
-            new MetadataCommand.CreateTopic(TOPIC_ID, TOPIC, GROUPS, config, 1, Precedence.FIRST)));
+            new MetadataCommand.CreateTopic(
+                TOPIC_ID, TOPIC, groupCount, config, 1, Precedence.FIRST)));
     Disk disk = new SimulatedDisk();
     PartitionDirectories directories = PartitionDirectories.open(disk, Path.of("/broker"));
-    for (int group = 1; group <= GROUPS; group++) {
+    for (int group = 1; group <= groupCount; group++) {
       addGroup(
           new DataGroupStateMachine(
               group,
@@ -165,16 +176,20 @@ final class ScriptedBackup {
     return stored.key();
   }
 
-  /** Commits one event to each partition. Two of them remain in the coordinator's outbox. */
   void commit(int coordinator) throws IOException {
+    commit(coordinator, "key");
+  }
+
+  /** Commits one event to each partition. All but one remain in the coordinator's outbox. */
+  void commit(int coordinator, String key) throws IOException {
     List<TransactionPart> parts = new ArrayList<>();
-    for (int group = 1; group <= GROUPS; group++) {
+    for (int group = 1; group <= groupCount; group++) {
       RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
-      batch.append(1, null, null, List.of());
+      batch.append(1, StandardCharsets.UTF_8.encode(key), null, List.of());
       var append = new DataCommand.Append(TOPIC_ID, group - 1, batch.build(), Optional.empty());
       parts.add(
           new TransactionPart(
-              Owner.ANONYMOUS, group, GROUPS, DataEntryCodec.encode(List.of(append))));
+              Owner.ANONYMOUS, group, groupCount, DataEntryCodec.encode(List.of(append))));
     }
     apply(coordinator, new TransactionCommand.CommitTransaction(Optional.empty(), parts));
   }
@@ -195,7 +210,7 @@ final class ScriptedBackup {
   RestorePoint cut() throws IOException {
     List<WalObject.Range> ranges = new ArrayList<>();
     List<GroupCut> cuts = new ArrayList<>();
-    for (int group = 0; group <= GROUPS; group++) {
+    for (int group = 0; group <= groupCount; group++) {
       if (indexes[group] > archivedIndexes[group]) {
         ranges.add(new WalObject.Range(group, archivedIndexes[group], indexes[group], 0));
       }

@@ -1,10 +1,14 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -17,12 +21,14 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -321,9 +327,65 @@ class KeyErasureTest {
       assertRepeated(server.api().restore("topics=t", "{}"));
       assertThat(topic.keys("t", 0)).hasSize(15).containsOnly("bob");
 
+      Cluster replaced = server.deployment().onlineClusters().getFirst();
+      bucket.inject(
+          Fault.UNAVAILABLE,
+          request ->
+              request.key().contains("/segment/")
+                  && request.operation() != Operation.CREATE
+                  && !server.deployment().onlineClusters().contains(replaced));
       assertRepeated(server.api().restore("cluster=c&rewind=true&force=true&at=" + before, "{}"));
-      assertThat(topic.awaitErasure(id)).isEqualTo(10);
+      topic.awaitDelay(id, "bucket_unavailable");
+      JsonNode hidden =
+          server
+              .api()
+              .get("/events?topic=t&partition=0&offset=0")
+              .problem(503, "bucket_unavailable");
+      assertThat(hidden.required("detail").asString()).contains("erasure by key");
+      assertThat(topic.get("/events?topic=t&partition=0&offset=20").findValuesAsString("key"))
+          .containsExactly("bob", "bob", "bob");
+      bucket.heal();
       assertThat(topic.keys("t", 0)).hasSize(15).containsOnly("bob");
+      assertThat(topic.awaitErasure(id)).isEqualTo(10);
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void erasureIsRepeatedAfterARecoveryFromAReplicaThatMissedIt() throws IOException {
+    String id;
+    int group;
+    try (var server = EmbeddedDeployment.open(data)) {
+      var topic = new ErasableTopic(server.api());
+      topic.send("POST", "/cluster", "{'name':'c','num_brokers':3}").ok(201);
+      topic.create(1, "none").publish(0, 1);
+      Cluster cluster = server.deployment().onlineClusters().getFirst();
+      group = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(
+                          ErasureTest.filesContaining(
+                              data.resolve("c/broker-1"), ErasableTopic.SECRET))
+                      .anyMatch(file -> file.toString().endsWith(".log")));
+      topic.send("POST", "/cluster/c/brokers/1/stop", "{}").ok(200);
+      topic.publish(0, 1);
+      id = topic.startErasure();
+      assertThat(topic.awaitErasure(id)).isEqualTo(4);
+    }
+    try (var recovery =
+        OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
+      assertThat(recovery.recoverGroup("c", group, OptionalInt.of(1), true))
+          .isInstanceOf(ServiceResult.Ok.class);
+    }
+
+    try (var server = EmbeddedDeployment.open(data)) {
+      var topic = new ErasableTopic(server.api());
+      topic.publish(0, 1); // These events get offsets that the request had covered.
+
+      assertThat(topic.awaitErasure(id)).isEqualTo(4);
+      assertThat(topic.keys("t", 0))
+          .containsExactly("bob", "bob", "bob", "bob", "ann", "bob", "bob", "ann");
     }
   }
 

@@ -33,8 +33,8 @@ class ErasureTableTest {
     assertThat(apply(start(3))).isInstanceOf(MetadataResult.OverLimit.class);
     assertThat(apply(start(2))).as("a retry").isInstanceOf(MetadataResult.ErasuresChanged.class);
 
-    apply(new MetadataCommand.CompleteErasure(new UUID(0, 1), 7));
-    apply(new MetadataCommand.CompleteErasure(new UUID(0, 1), 0));
+    apply(complete(7, List.of()));
+    apply(complete(0, List.of()));
     assertThat(view.erasures().find(new UUID(0, 1)).orElseThrow().erasedEvents()).isEqualTo(7);
     byte[] checkpoint = MetadataCodec.encodeView(view);
     assertThat(MetadataCodec.decodeView(checkpoint)).isEqualTo(view);
@@ -45,9 +45,38 @@ class ErasureTableTest {
     assertThat(apply(start(3))).isInstanceOf(MetadataResult.ErasuresChanged.class);
   }
 
+  @Test
+  void erasureIsReopenedOnceForEachRecoveryThatItsCompletionDidNotKnow() {
+    List<Rollback> rollbacks = List.of(new Rollback(1, 10));
+    var reopen = new MetadataCommand.ReopenErasures(rollbacks);
+    apply(start(1));
+    apply(reopen);
+    apply(complete(7, List.of())); // It was checked before the recovery.
+
+    apply(reopen);
+
+    ErasureBound bound = view.erasures().runningIn(TOPIC).getFirst().bound();
+    assertThat(bound.covers(0, 8, 3)).isTrue();
+    assertThat(bound.covers(0, 9, 3)).as("a later event").isFalse();
+    assertThat(bound.covers(0, 8, 4)).as("a reused offset").isFalse();
+    apply(complete(2, rollbacks));
+    apply(reopen);
+    assertThat(view.erasures().runningIn(TOPIC)).isEmpty();
+    assertThat(view.erasures().all()).extracting(Erasure::erasedEvents).containsExactly(7L);
+  }
+
+  private static MetadataCommand complete(long erasedEvents, List<Rollback> rollbacks) {
+    return new MetadataCommand.CompleteErasure(
+        new UUID(0, 1), erasedEvents, List.of(9L), rollbacks);
+  }
+
   private static MetadataCommand start(int number) {
     return new MetadataCommand.StartErasure(
-        new UUID(0, number), TOPIC, KeyDigests.of(TOPIC, List.of(KEY)), List.of(9L), 0);
+        new UUID(0, number),
+        TOPIC,
+        KeyDigests.of(TOPIC, List.of(KEY)),
+        ErasureBound.ofEpoch(1, 3),
+        0);
   }
 
   private MetadataResult apply(MetadataCommand command) {

@@ -172,6 +172,7 @@ class MetadataStateMachineRandomTest {
             MetadataCommand.PutTopics _,
             MetadataCommand.StartErasure _,
             MetadataCommand.CompleteErasure _,
+            MetadataCommand.ReopenErasures _,
             MetadataCommand.ExpireErasures _,
             MetadataCommand.PutErasures _,
             MetadataCommand.MarkRecovery _,

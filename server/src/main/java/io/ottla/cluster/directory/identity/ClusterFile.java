@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
-import io.ottla.state.transaction.Rollback;
+import io.ottla.state.metadata.Rollback;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.ottla.cluster.directory.identity.BrokerDirectories.Storage;
 import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import io.ottla.cluster.directory.identity.ClusterFile.RecoveryState;
 import io.ottla.replication.api.GroupSpec;
-import io.ottla.state.transaction.Rollback;
+import io.ottla.state.metadata.Rollback;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -38,6 +38,7 @@ public final class DecodedBatch {
 
   private final long baseOffset;
   private final long nextOffset;
+  private final int leaderEpoch;
   private final List<StoredRecord> records;
   private final long contentBytes;
   private final boolean hasFramedValues;
@@ -47,9 +48,14 @@ public final class DecodedBatch {
   private record CachedValues(long registryRevision, DecodedBatch batch) {}
 
   private DecodedBatch(
-      long baseOffset, long nextOffset, List<StoredRecord> records, long contentBytes) {
+      long baseOffset,
+      long nextOffset,
+      int leaderEpoch,
+      List<StoredRecord> records,
+      long contentBytes) {
     this.baseOffset = baseOffset;
     this.nextOffset = nextOffset;
+    this.leaderEpoch = leaderEpoch;
     this.records = records;
     this.contentBytes = contentBytes;
     this.hasFramedValues = hasFramedValues(records);
@@ -73,7 +79,8 @@ public final class DecodedBatch {
   static DecodedBatch of(RecordBatch batch, long offset, int readBytes)
       throws CorruptBatchException, DecompressionBusyException {
     if (batch.isControl()) {
-      return new DecodedBatch(batch.baseOffset(), batch.nextOffset(), List.of(), 0);
+      return new DecodedBatch(
+          batch.baseOffset(), batch.nextOffset(), batch.leaderEpoch(), List.of(), 0);
     }
     BatchPart part = copyIfSmallSlice(batch, readBytes).tryPartAt(offset);
     List<StoredRecord> records = part.records();
@@ -81,7 +88,8 @@ public final class DecodedBatch {
     for (StoredRecord record : records) {
       contentBytes += RecordCollector.heapBytes(record);
     }
-    return new DecodedBatch(part.baseOffset(), part.nextOffset(), records, contentBytes);
+    return new DecodedBatch(
+        part.baseOffset(), part.nextOffset(), batch.leaderEpoch(), records, contentBytes);
   }
 
   /** Copies the batch if its records would otherwise be views of a much larger buffer. */
@@ -108,7 +116,7 @@ public final class DecodedBatch {
       contentBytes += RecordCollector.heapBytes(record);
     }
     return new DecodedBatch(
-        selected.getFirst().offset(), selected.getLast().offset() + 1, copies, contentBytes);
+        selected.getFirst().offset(), selected.getLast().offset() + 1, -1, copies, contentBytes);
   }
 
   /** Returns the first offset that the batch covers. */
@@ -119,6 +127,11 @@ public final class DecodedBatch {
   /** Returns the offset after the last one that the batch covers. */
   public long nextOffset() {
     return nextOffset;
+  }
+
+  /** Returns the leader epoch of the records, or -1 for a {@linkplain #copyOf copy}. */
+  public int leaderEpoch() {
+    return leaderEpoch;
   }
 
   /** Returns the records in offset order. Compaction may have left gaps between the offsets. */
@@ -189,7 +202,7 @@ public final class DecodedBatch {
     DecodedBatch batch = this;
     if (decoded.isPresent()) {
       long decodedBytes = decoded.get().stream().mapToLong(RecordCollector::heapBytes).sum();
-      batch = new DecodedBatch(baseOffset, nextOffset, decoded.get(), decodedBytes);
+      batch = new DecodedBatch(baseOffset, nextOffset, leaderEpoch, decoded.get(), decodedBytes);
     }
     cachedValues = new CachedValues(revision, batch);
     return batch;

@@ -1,4 +1,4 @@
-package io.ottla.state.transaction;
+package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
