@@ -4,37 +4,25 @@ import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.datagroup.CompactionHistory.Pass;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
-import java.io.IOException;
+import io.ottla.state.producer.CorruptEntryException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Supplier;
 
 /**
  * The {@link CompactionHistory} of each partition that has been compacted. Modified only by the
  * apply thread; any thread may read it.
  *
  * <pre>{@code
- * (long topicId msb, lsb | int partition | long cleanOffset | byte count
- *  | count × (long endOffset | long timeMs)) for each partition
+ * value: long cleanOffset | byte count | count × (long endOffset | long timeMs)
  * }</pre>
  */
-final class CompactionHistories implements StateComponent {
-  private static final int PARTITION_BYTES = 3 * Long.BYTES + Integer.BYTES + 1;
+final class CompactionHistories extends PartitionValues<CompactionHistory>
+    implements StateComponent {
   private static final int PASS_BYTES = 2 * Long.BYTES;
 
-  private final ConcurrentSkipListMap<PartitionId, CompactionHistory> histories =
-      new ConcurrentSkipListMap<>(
-          Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
-
   CompactionHistory get(PartitionId partition) {
-    return histories.getOrDefault(partition, CompactionHistory.EMPTY);
+    return values.getOrDefault(partition, CompactionHistory.EMPTY);
   }
 
   CommandResult apply(DataCommand.CompleteCompaction complete, PartitionTable partitions) {
@@ -42,7 +30,7 @@ final class CompactionHistories implements StateComponent {
     if (!partitions.contains(id)) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    histories.put(id, get(id).with(complete.pass(), complete.firstTombstoneOffset()));
+    values.put(id, get(id).with(complete.pass(), complete.firstTombstoneOffset()));
     return CommandResult.DONE;
   }
 
@@ -52,60 +40,35 @@ final class CompactionHistories implements StateComponent {
   }
 
   @Override
-  public Supplier<byte[]> capture() {
-    byte[] section = toBytes(histories);
-    return () -> section;
-  }
-
-  private static byte[] toBytes(Map<PartitionId, CompactionHistory> sorted) {
-    int passCount = sorted.values().stream().mapToInt(history -> history.passes().size()).sum();
-    ByteBuffer out = ByteBuffer.allocate(sorted.size() * PARTITION_BYTES + passCount * PASS_BYTES);
-    sorted.forEach(
-        (id, history) -> {
-          DataEntryCodec.writePartitionId(id.topicId(), id.partition(), out);
-          out.putLong(history.cleanOffset()).put((byte) history.passes().size());
-          for (Pass pass : history.passes()) {
-            out.putLong(pass.endOffset()).putLong(pass.timeMs());
-          }
-        });
-    return out.array();
+  int sizeBytes(CompactionHistory history) {
+    return Long.BYTES + 1 + history.passes().size() * PASS_BYTES;
   }
 
   @Override
-  public void restore(byte[] section) throws IOException {
-    ByteBuffer in = ByteBuffer.wrap(section);
-    while (in.hasRemaining()) {
-      require(in.remaining() >= PARTITION_BYTES, in);
-      var id = new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt());
-      long cleanOffset = in.getLong();
-      int count = Byte.toUnsignedInt(in.get());
-      require(count <= CompactionHistory.MAX_PASSES && in.remaining() >= count * PASS_BYTES, in);
-      HeapLimit.charge((1L + count) * HeapLimit.MAP_ENTRY_BYTES);
-      List<Pass> passes = new ArrayList<>();
-      for (int i = 0; i < count; i++) {
-        passes.add(new Pass(in.getLong(), in.getLong()));
-      }
-      histories.put(id, new CompactionHistory(cleanOffset, passes));
-    }
-  }
-
-  private static void require(boolean isWellFormed, ByteBuffer in) throws IOException {
-    if (!isWellFormed) {
-      throw new IOException("malformed compaction histories: positionBytes=" + in.position());
+  void write(CompactionHistory history, ByteBuffer out) {
+    out.putLong(history.cleanOffset()).put((byte) history.passes().size());
+    for (Pass pass : history.passes()) {
+      out.putLong(pass.endOffset()).putLong(pass.timeMs());
     }
   }
 
   @Override
-  public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
-    Map<PartitionId, CompactionHistory> ofChild = new TreeMap<>(histories);
-    ofChild.keySet().retainAll(moved);
-    histories.keySet().removeAll(moved);
-    return toBytes(ofChild);
+  CompactionHistory read(ByteBuffer in) throws CorruptEntryException {
+    long cleanOffset = in.getLong();
+    int count = Byte.toUnsignedInt(in.get());
+    if (count > CompactionHistory.MAX_PASSES) {
+      throw new CorruptEntryException("malformed compaction history: passes=" + count);
+    }
+    List<Pass> passes = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      passes.add(new Pass(in.getLong(), in.getLong()));
+    }
+    return new CompactionHistory(cleanOffset, passes);
   }
 
   @Override
-  public void dropPartition(PartitionId partition) {
-    histories.remove(partition);
+  long heapBytes(CompactionHistory history) {
+    return (1L + history.passes().size()) * HeapLimit.MAP_ENTRY_BYTES;
   }
 
   @Override
@@ -121,10 +84,5 @@ final class CompactionHistories implements StateComponent {
   @Override
   public void reportUsage(UsageReport report) {
     // The limit on partitions bounds this component.
-  }
-
-  long heapBytes() {
-    return histories.values().stream().mapToLong(history -> 1L + history.passes().size()).sum()
-        * HeapLimit.MAP_ENTRY_BYTES;
   }
 }

@@ -4,16 +4,11 @@ import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.CorruptEntryException;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -21,22 +16,16 @@ import java.util.stream.Collectors;
  * caused. Modified only by the apply thread; any thread may read it.
  *
  * <pre>{@code
- * (long topicId msb, lsb | int partition | long erasureCount | ErasureProgress by erasure id)
- * for each partition
+ * value: long erasureCount | ErasureProgress by erasure id
  * }</pre>
  *
  * <p>Invariant: an erasure's count grows only in the command that removes the records, which takes
  * effect once. Counts are therefore exact, whichever leaders have done the work.
  */
-public final class DataGroupErasures implements StateComponent {
-  private static final int PARTITION_BYTES = 3 * Long.BYTES + Integer.BYTES;
+public final class DataGroupErasures extends PartitionValues<DataGroupErasures.PartitionState>
+    implements StateComponent {
 
-  private final ConcurrentSkipListMap<PartitionId, PartitionState> states =
-      new ConcurrentSkipListMap<>(
-          Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
-
-  private record PartitionState(
-      long erasureCount, Map<UUID, ErasureProgress> progress, long readableFrom) {
+  record PartitionState(long erasureCount, Map<UUID, ErasureProgress> progress, long readableFrom) {
     static final PartitionState EMPTY = new PartitionState(0, Map.of());
 
     PartitionState(long erasureCount, Map<UUID, ErasureProgress> progress) {
@@ -50,7 +39,7 @@ public final class DataGroupErasures implements StateComponent {
   DataGroupErasures() {}
 
   private PartitionState stateOf(PartitionId partition) {
-    return states.getOrDefault(partition, PartitionState.EMPTY);
+    return values.getOrDefault(partition, PartitionState.EMPTY);
   }
 
   /** See {@link PartitionReader#erasureCount}. */
@@ -70,7 +59,7 @@ public final class DataGroupErasures implements StateComponent {
 
   /** Returns the ids of the erasures that have progress in any partition. */
   public Set<UUID> erasureIds() {
-    return states.values().stream()
+    return values.values().stream()
         .flatMap(state -> state.progress().keySet().stream())
         .collect(Collectors.toSet());
   }
@@ -89,7 +78,7 @@ public final class DataGroupErasures implements StateComponent {
 
   CommandResult apply(DataCommand.ForgetErasures forget) {
     Set<UUID> ids = Set.copyOf(forget.erasureIds());
-    states.forEach(
+    values.forEach(
         (partition, state) -> {
           Map<UUID, ErasureProgress> progress = new HashMap<>(state.progress());
           if (progress.keySet().removeIf(ids::contains)) {
@@ -102,9 +91,9 @@ public final class DataGroupErasures implements StateComponent {
   private void put(PartitionId partition, long erasureCount, Map<UUID, ErasureProgress> progress) {
     var state = new PartitionState(erasureCount, Map.copyOf(progress));
     if (state.equals(PartitionState.EMPTY)) {
-      states.remove(partition);
+      values.remove(partition);
     } else {
-      states.put(partition, state);
+      values.put(partition, state);
     }
   }
 
@@ -114,50 +103,23 @@ public final class DataGroupErasures implements StateComponent {
   }
 
   @Override
-  public Supplier<byte[]> capture() {
-    Map<PartitionId, PartitionState> snapshot = new TreeMap<>(states);
-    return () -> toBytes(snapshot);
-  }
-
-  private static byte[] toBytes(Map<PartitionId, PartitionState> sorted) {
-    ByteBuffer out =
-        ByteBuffer.allocate(
-            sorted.values().stream()
-                .mapToInt(state -> PARTITION_BYTES + ErasureProgress.sizeBytes(state.progress()))
-                .sum());
-    sorted.forEach(
-        (id, state) -> {
-          DataEntryCodec.writePartitionId(id.topicId(), id.partition(), out);
-          ErasureProgress.write(state.progress(), out.putLong(state.erasureCount()));
-        });
-    return out.array();
+  int sizeBytes(PartitionState state) {
+    return Long.BYTES + ErasureProgress.sizeBytes(state.progress());
   }
 
   @Override
-  public void restore(byte[] section) throws IOException {
-    ByteBuffer in = ByteBuffer.wrap(section);
-    while (in.hasRemaining()) {
-      if (in.remaining() < PARTITION_BYTES + Integer.BYTES) {
-        throw new CorruptEntryException("malformed erasures: positionBytes=" + in.position());
-      }
-      var id = new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt());
-      var state = new PartitionState(in.getLong(), ErasureProgress.read(in));
-      HeapLimit.charge(heapBytes(state));
-      states.put(id, state);
-    }
+  void write(PartitionState state, ByteBuffer out) {
+    ErasureProgress.write(state.progress(), out.putLong(state.erasureCount()));
   }
 
   @Override
-  public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
-    Map<PartitionId, PartitionState> ofChild = new TreeMap<>(states);
-    ofChild.keySet().retainAll(moved);
-    states.keySet().removeAll(moved);
-    return toBytes(ofChild);
+  PartitionState read(ByteBuffer in) throws CorruptEntryException {
+    return new PartitionState(in.getLong(), ErasureProgress.read(in));
   }
 
   @Override
-  public void dropPartition(PartitionId partition) {
-    states.remove(partition);
+  long heapBytes(PartitionState state) {
+    return (1L + state.progress().size()) * HeapLimit.MAP_ENTRY_BYTES;
   }
 
   @Override
@@ -173,13 +135,5 @@ public final class DataGroupErasures implements StateComponent {
   @Override
   public void reportUsage(UsageReport report) {
     // The metadata's limit on erasures includes their progress.
-  }
-
-  long heapBytes() {
-    return states.values().stream().mapToLong(DataGroupErasures::heapBytes).sum();
-  }
-
-  private static long heapBytes(PartitionState state) {
-    return (1L + state.progress().size()) * HeapLimit.MAP_ENTRY_BYTES;
   }
 }

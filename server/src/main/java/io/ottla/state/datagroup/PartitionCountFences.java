@@ -3,15 +3,7 @@ package io.ottla.state.datagroup;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
-import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Comparator;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.UUID;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Supplier;
 
 /**
  * For each partition, the lowest partition count of its topic with which it still accepts new event
@@ -22,23 +14,18 @@ import java.util.function.Supplier;
  * safe to append it to the partition that n selects.
  *
  * <pre>{@code
- * (long topicId msb, lsb | int partition | int partitionCount) for each fenced partition
+ * value: int partitionCount
  * }</pre>
  */
-final class PartitionCountFences implements StateComponent {
-  private static final int FENCE_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES;
-
-  private final ConcurrentSkipListMap<PartitionId, Integer> fences =
-      new ConcurrentSkipListMap<>(
-          Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
+final class PartitionCountFences extends PartitionValues<Integer> implements StateComponent {
 
   /** Returns the partition count at which a partition is fenced, or 0. */
   int get(PartitionId partition) {
-    return fences.getOrDefault(partition, 0);
+    return values.getOrDefault(partition, 0);
   }
 
   void raise(PartitionId partition, int partitionCount) {
-    fences.merge(partition, partitionCount, Math::max);
+    values.merge(partition, partitionCount, Math::max);
   }
 
   CommandResult apply(DataCommand.FencePartitionCount fence, PartitionTable partitions) {
@@ -56,44 +43,23 @@ final class PartitionCountFences implements StateComponent {
   }
 
   @Override
-  public Supplier<byte[]> capture() {
-    byte[] section = toBytes(fences);
-    return () -> section;
-  }
-
-  private static byte[] toBytes(Map<PartitionId, Integer> counts) {
-    ByteBuffer out = ByteBuffer.allocate(counts.size() * FENCE_BYTES);
-    counts.forEach(
-        (id, count) -> {
-          DataEntryCodec.writePartitionId(id.topicId(), id.partition(), out);
-          out.putInt(count);
-        });
-    return out.array();
+  int sizeBytes(Integer count) {
+    return Integer.BYTES;
   }
 
   @Override
-  public void restore(byte[] section) throws IOException {
-    if (section.length % FENCE_BYTES != 0) {
-      throw new IOException("malformed partition count fences: bytes=" + section.length);
-    }
-    ByteBuffer in = ByteBuffer.wrap(section);
-    HeapLimit.charge((long) section.length / FENCE_BYTES * HeapLimit.MAP_ENTRY_BYTES);
-    while (in.hasRemaining()) {
-      raise(new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt()), in.getInt());
-    }
+  void write(Integer count, ByteBuffer out) {
+    out.putInt(count);
   }
 
   @Override
-  public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
-    Map<PartitionId, Integer> ofChild = new TreeMap<>(fences);
-    ofChild.keySet().retainAll(moved);
-    fences.keySet().removeAll(moved);
-    return toBytes(ofChild);
+  Integer read(ByteBuffer in) {
+    return in.getInt();
   }
 
   @Override
-  public void dropPartition(PartitionId partition) {
-    fences.remove(partition);
+  long heapBytes(Integer count) {
+    return HeapLimit.MAP_ENTRY_BYTES;
   }
 
   @Override
@@ -109,9 +75,5 @@ final class PartitionCountFences implements StateComponent {
   @Override
   public void reportUsage(UsageReport report) {
     // The limit on partitions bounds this component.
-  }
-
-  long heapBytes() {
-    return (long) fences.size() * HeapLimit.MAP_ENTRY_BYTES;
   }
 }
