@@ -229,7 +229,7 @@ public final class QueueReader {
           && index < records.size()
           && records.get(index).offset() == offset) {
         if (isErased(partition, batch, records.get(index))) {
-          unreadAcks.add(new Ack(AckType.SKIP, range.lease(), offset, offset + 1));
+          unreadAcks.add(new Ack(AckType.SKIP, range.lease(), offset, offset + 1, 0, Ack.ERASED));
           return offset + 1;
         }
         if (deferIfNotDue(partition, range, records.get(index))) {

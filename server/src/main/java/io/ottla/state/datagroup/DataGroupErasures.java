@@ -12,11 +12,11 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The progress of the erasures by key in each partition, and the number of rewrites that they have
- * caused. Modified only by the apply thread; any thread may read it.
+ * The progress of the erasures by key in each partition, and the number of rewrites and erased
+ * offsets that they have caused. Modified only by the apply thread; any thread may read it.
  *
  * <pre>{@code
- * value: long erasureCount | ErasureProgress by erasure id
+ * value: long erasureCount | ErasedOffsets | ErasureProgress by erasure id
  * }</pre>
  *
  * <p>Invariant: an erasure's count grows only in the command that removes the records, which takes
@@ -25,14 +25,23 @@ import java.util.stream.Collectors;
 public final class DataGroupErasures extends PartitionValues<DataGroupErasures.PartitionState>
     implements StateComponent {
 
-  record PartitionState(long erasureCount, Map<UUID, ErasureProgress> progress, long readableFrom) {
-    static final PartitionState EMPTY = new PartitionState(0, Map.of());
+  record PartitionState(
+      long erasureCount,
+      ErasedOffsets erased,
+      Map<UUID, ErasureProgress> progress,
+      long readableFrom) {
+    static final PartitionState EMPTY = new PartitionState(0, ErasedOffsets.NONE, Map.of());
 
-    PartitionState(long erasureCount, Map<UUID, ErasureProgress> progress) {
+    PartitionState(long erasureCount, ErasedOffsets erased, Map<UUID, ErasureProgress> progress) {
       this(
           erasureCount,
-          progress,
+          erased,
+          Map.copyOf(progress),
           progress.values().stream().mapToLong(ErasureProgress::readableFrom).max().orElse(0));
+    }
+
+    PartitionState with(ErasedOffsets newErased) {
+      return new PartitionState(erasureCount, newErased, progress, readableFrom);
     }
   }
 
@@ -50,6 +59,11 @@ public final class DataGroupErasures extends PartitionValues<DataGroupErasures.P
   /** Returns the lowest offset that may be read; see {@link ErasureProgress#hiddenBelow}. */
   long readableFrom(PartitionId partition) {
     return stateOf(partition).readableFrom();
+  }
+
+  /** See {@link ErasedOffsets#countFrom}. */
+  long countErasedFrom(PartitionId partition, long offset) {
+    return stateOf(partition).erased().countFrom(offset);
   }
 
   /** Returns the progress of an erasure, which is {@link ErasureProgress#NONE} if it has none. */
@@ -89,7 +103,7 @@ public final class DataGroupErasures extends PartitionValues<DataGroupErasures.P
   }
 
   private void put(PartitionId partition, long erasureCount, Map<UUID, ErasureProgress> progress) {
-    var state = new PartitionState(erasureCount, Map.copyOf(progress));
+    var state = new PartitionState(erasureCount, stateOf(partition).erased(), progress);
     if (state.equals(PartitionState.EMPTY)) {
       values.remove(partition);
     } else {
@@ -104,36 +118,40 @@ public final class DataGroupErasures extends PartitionValues<DataGroupErasures.P
 
   @Override
   int sizeBytes(PartitionState state) {
-    return Long.BYTES + ErasureProgress.sizeBytes(state.progress());
+    return Long.BYTES + state.erased().sizeBytes() + ErasureProgress.sizeBytes(state.progress());
   }
 
   @Override
   void write(PartitionState state, ByteBuffer out) {
-    ErasureProgress.write(state.progress(), out.putLong(state.erasureCount()));
+    state.erased().write(out.putLong(state.erasureCount()));
+    ErasureProgress.write(state.progress(), out);
   }
 
   @Override
   PartitionState read(ByteBuffer in) throws CorruptEntryException {
-    return new PartitionState(in.getLong(), ErasureProgress.read(in));
+    return new PartitionState(in.getLong(), ErasedOffsets.read(in), ErasureProgress.read(in));
   }
 
   @Override
   long heapBytes(PartitionState state) {
-    return (1L + state.progress().size()) * HeapLimit.MAP_ENTRY_BYTES;
+    return (1L + state.erased().groups().size() + state.progress().size())
+        * HeapLimit.MAP_ENTRY_BYTES;
   }
 
   @Override
   public void trim(PartitionId partition, long startOffset) {
-    // An erasure continues at the log start offset if that is higher than its progress.
+    values.computeIfPresent(
+        partition, (_, state) -> state.with(state.erased().trimmedTo(startOffset)));
   }
 
   @Override
   public void erase(PartitionId partition, long[] offsets) {
-    // There is no state for single records.
+    PartitionState state = stateOf(partition);
+    values.put(partition, state.with(state.erased().plus(offsets[0], offsets.length)));
   }
 
   @Override
   public void reportUsage(UsageReport report) {
-    // The metadata's limit on erasures includes their progress.
+    // The metadata's limit on erasures includes their progress, and that on partitions the rest.
   }
 }

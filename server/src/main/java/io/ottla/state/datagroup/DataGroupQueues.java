@@ -45,7 +45,15 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
       group.appender().forgetAppends(replica, lost.first(), lost.end());
     }
     group.jobIds().beforeCommand(key, queueCommand, endOffset);
+    boolean isStart =
+        queueCommand instanceof QueueCommand.Open open && (open.isReset() || !table.contains(key));
     var result = table.apply(key, queueCommand, replica.startOffset(), endOffset);
+    if (isStart) {
+      table
+          .erasures()
+          .onStart(
+              key, offset -> group.erasures().countErasedFrom(replica.id(), offset), endOffset);
+    }
     if (queueCommand instanceof QueueCommand.ChangeJob change
         && change.isCancellation()
         && result.equals(Optional.of(new ChangeJobResult(true)))) {

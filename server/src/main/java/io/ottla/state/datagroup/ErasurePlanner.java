@@ -56,6 +56,9 @@ public final class ErasurePlanner {
   private final RetainedOffsets.Builder retained;
   private boolean hasMatch;
 
+  /** The offset after that of the last removed record. */
+  private long removedTo;
+
   /**
    * An erasure's unfinished work in a partition. Immutable.
    *
@@ -266,6 +269,9 @@ public final class ErasurePlanner {
 
   /** Returns false if the current record must be removed, but the command has no space for that. */
   private boolean mark(RecordScanner record, boolean isAborted) {
+    if (hasMatch && record.offset() > removedTo) {
+      retained.retain(removedTo); // Queues count the removed offsets, so these must exclude gaps.
+    }
     Target target = findTarget(record);
     if (target == null) {
       retained.retain(record.offset());
@@ -275,6 +281,7 @@ public final class ErasurePlanner {
       return false;
     }
     hasMatch = true;
+    removedTo = record.offset() + 1;
     erasedEvents.merge(target.id(), isAborted ? 0L : 1L, Long::sum);
     return true;
   }

@@ -80,10 +80,9 @@ sealed interface StateComponent
   void trim(PartitionId partition, long startOffset);
 
   /**
-   * Discards the state of a partition's erased records, and whatever could quote them. Must be
-   * harmless if it is repeated.
+   * Discards the state of a partition's erased records, and whatever could quote them.
    *
-   * @param offsets strictly ascending
+   * @param offsets at least one, strictly ascending. Each had a record until now
    */
   void erase(PartitionId partition, long[] offsets);
 

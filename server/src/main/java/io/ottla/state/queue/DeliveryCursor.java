@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * by advancing {@code skippedFrom}, so ordering can be switched at any time.
  *
  * <p>That needs constant space. An event that is taken out of turn, to cancel or reschedule it, is
- * stored as <em>excluded</em> until the cursor passes it.
+ * stored as <em>excluded</em> until the cursor passes it. Erased events for which that takes too
+ * much memory are only counted, as <em>gaps</em>. They remain untaken until a take finds no record.
  *
  * <h2>Invariants</h2>
  *
@@ -43,6 +44,11 @@ final class DeliveryCursor {
   private long skippedFrom;
   private long nextOffset;
   private Position taken;
+
+  /** The number of gaps, of which all are below {@link #gapsEnd}. */
+  private long gaps;
+
+  private long gapsEnd;
 
   DeliveryCursor(long skippedFrom, long nextOffset, Position taken) {
     this.skippedFrom = skippedFrom;
@@ -294,8 +300,9 @@ final class DeliveryCursor {
     taken = present;
   }
 
-  /** Advances the cursor of a scanned queue, which never has skipped events. */
+  /** Advances the cursor of a scanned queue, which never has skipped events or gaps. */
   void moveTo(long offset) {
+    gaps = 0;
     skippedFrom = offset;
     nextOffset = offset;
   }
@@ -322,9 +329,36 @@ final class DeliveryCursor {
         - excluded.countBelow(offset, nowMs);
   }
 
-  /** Moves past the events below an offset, and returns how many of them were untaken. */
+  /** Notes that a number of the untaken offsets below {@code end} have no event. */
+  void addGaps(DueIndex index, long count, long end) {
+    if (count > 0) {
+      gaps = countGapsBelow(index, gapsEnd) + count;
+      gapsEnd = Math.max(gapsEnd, end);
+    }
+  }
+
+  /** Returns how many of the untaken offsets below the given one are certain to be gaps. */
+  long countGapsBelow(DueIndex index, long offset) {
+    if (gaps == 0) {
+      return 0;
+    }
+    long untaken = countBelow(index, gapsEnd);
+    long above = untaken - countBelow(index, Math.min(offset, gapsEnd));
+    return Math.max(0, Math.min(gaps, untaken) - above);
+  }
+
+  /** Notes that a taken range has no events, and returns how many of its offsets were gaps. */
+  long passGaps(DeliveryRange range) {
+    long count = Math.clamp(Math.min(range.end(), gapsEnd) - range.first(), 0, gaps);
+    gaps -= count;
+    return count;
+  }
+
+  /** Moves past the events below an offset, and returns how many were untaken, without gaps. */
   long removeBelow(DueIndex index, long offset) {
-    long count = countBelow(index, offset);
+    long passedGaps = countGapsBelow(index, offset);
+    long count = countBelow(index, offset) - passedGaps;
+    gaps -= passedGaps;
     skippedFrom = Math.max(skippedFrom, offset);
     nextOffset = Math.max(nextOffset, offset);
     excluded.remove(0, offset);
@@ -336,10 +370,19 @@ final class DeliveryCursor {
     out.writeLong(nextOffset);
     out.writeLong(taken.dueMs());
     out.writeLong(taken.offset());
+    out.writeLong(gaps);
+    out.writeLong(gapsEnd);
   }
 
   static DeliveryCursor readFrom(DataInput in) throws IOException {
-    return new DeliveryCursor(
-        in.readLong(), in.readLong(), new Position(in.readLong(), in.readLong()));
+    var cursor =
+        new DeliveryCursor(
+            in.readLong(), in.readLong(), new Position(in.readLong(), in.readLong()));
+    cursor.gaps = in.readLong();
+    cursor.gapsEnd = in.readLong();
+    if (cursor.gaps < 0) {
+      throw new IOException("malformed cursor: gaps=" + cursor.gaps);
+    }
+    return cursor;
   }
 }

@@ -13,6 +13,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
@@ -29,8 +30,9 @@ import java.util.stream.Stream;
  *       failure reason or history entry for an erased offset, and no scan admits one.
  *   <li>A removed job is counted as cancelled, once.
  *   <li>An erasure evicts no other job, and leaves half of an owner's memory for job changes. A job
- *       ahead of the cursor for which that is too little stays in the state. A take passes over its
- *       offset as over an aborted record, also while the erasure is running.
+ *       ahead of the cursor for which that is too little is cancelled when a take reaches it, or
+ *       else by {@link #erase}, which makes it a gap of the {@link DeliveryCursor}. A scan instead
+ *       passes over it as over an aborted record.
  * </ul>
  */
 public final class QueueErasures {
@@ -142,6 +144,22 @@ public final class QueueErasures {
     return Optional.of(new CancelErasedResult(state.cancelled - cancelledBefore, remaining));
   }
 
+  /**
+   * Tells a queue that has just been opened or reset of the earlier erasures. Apply thread only.
+   *
+   * @param countErasedFrom gives a lower bound on the number of erased offsets from an offset on
+   * @param endOffset above all of those
+   */
+  public void onStart(QueueKey key, LongUnaryOperator countErasedFrom, long endOffset) {
+    synchronized (lock) {
+      QueueState state = states.get(key);
+      if (state != null && state.scan == null) {
+        long gaps = countErasedFrom.applyAsLong(state.cursor.nextOffset());
+        state.cursor.addGaps(schedules.indexOf(key), gaps, endOffset);
+      }
+    }
+  }
+
   /** See {@link QueueTable#erase}. */
   void erase(QueueKey partitionKey, long[] offsets, long nowMs) {
     List<Position> scheduled = schedules.removeAmong(partitionKey, offsets);
@@ -156,7 +174,10 @@ public final class QueueErasures {
       memory.charge(entry.getKey(), state);
       // A scan finds no record, whereas an exclusion would cost each of thousands of queues memory.
       if (state.scan == null) {
-        excludeUntaken(entry.getKey(), state, offsets, nowMs);
+        long gaps = excludeUntaken(entry.getKey(), state, offsets, nowMs);
+        state.cursor.addGaps(
+            schedules.indexOf(partitionKey), gaps, offsets[offsets.length - 1] + 1);
+        state.cancelled += gaps;
       }
       scans.onChange(state);
     }

@@ -388,7 +388,7 @@ public final class QueueView {
     long ready = countReady(NEVER);
     long expiredLeases = state.leased.countDue(nowMs, NEVER);
     return new QueueCounts(
-        ready,
+        Math.max(0, ready - state.cursor.countGapsBelow(index, endOffset)),
         state.leased.eventCount() - expiredLeases,
         state.cursor.countBelow(index, endOffset) + state.untried.eventCount() - ready,
         state.retrying.eventCount() + state.suspects.eventCount() + expiredLeases,
@@ -408,6 +408,7 @@ public final class QueueView {
   public JobCount countJobsBelow(long offset) {
     long end = Math.min(offset, logEndOffset);
     long unfinished = countUntaken(state.scan == null ? 0 : state.scan.examinedOffset(), end);
+    unfinished -= state.scan == null ? state.cursor.countGapsBelow(index, end) : 0;
     unfinished += state.leased.within(0, end).stream().mapToLong(DeliveryRange::count).sum();
     unfinished += countBelow(state.untried, end) + countBelow(state.retrying, end);
     unfinished += countBelow(state.suspects, end);

@@ -16,8 +16,8 @@ import java.util.stream.LongStream;
  * pairs of: varint retainedCount | varint removedCount    zigzag; only the first may be 0
  * }</pre>
  *
- * <p>Offsets without a record are merged into the surrounding run, so there are never more runs
- * than records.
+ * <p>Offsets without a record may be merged into the surrounding run, so a compaction has no more
+ * runs than records.
  */
 public final class RetainedOffsets {
   /** The maximum size of {@link #bytes}. */
@@ -154,7 +154,7 @@ public final class RetainedOffsets {
       this.retainedStart = firstOffset;
     }
 
-    /** Marks a record as retained. Its offset must be greater than all previous ones. */
+    /** Ends the removed run, if any, at an offset that is greater than all removed ones. */
     public void retain(long offset) {
       if (removedStart >= 0) {
         removedEnd = offset;

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -137,9 +138,38 @@ class KeyErasureTest {
 
       assertThat(started.required("cancelled_jobs").asLong()).isEqualTo(30_000);
       assertThat(topic.awaitErasure(started.required("id").asString())).isEqualTo(30_000);
-      assertThat(topic.get("/queue/q").required("cancelled").asLong()).isBetween(1L, 29_999L);
+      assertCounts(topic, "q", 30_000, 30_000);
       topic.send("POST", "/queue/q/cancel", "{'topic':'t','partition':0,'offset':59000}").ok(200);
+
+      // The offsets of this erasure lie between those of the first.
+      JsonNode second =
+          topic.send("POST", "/topic/t/erasures", "{'keys':['bob'],'force':true}").ok(202);
+      assertThat(topic.awaitErasure(second.required("id").asString())).isEqualTo(30_000);
+      assertCounts(topic, "q", 0, 60_000);
     }
+  }
+
+  @Test
+  @Tag("merge")
+  void queueThatStartsAfterAnErasureDoesNotCountItsEvents() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.publish(0, 1);
+      topic.awaitErasure(topic.startErasure());
+
+      topic.send("POST", "/queue", "{'name':'q','topics':['t'],'from':'earliest'}").ok(201);
+
+      assertCounts(topic, "q", 3, 0);
+      assertTakesOnlyBobsJobs(topic);
+      assertCounts(topic, "q", 0, 0);
+    }
+  }
+
+  private static void assertCounts(ErasableTopic topic, String queue, long ready, long cancelled) {
+    JsonNode counts = topic.get("/queue/" + queue);
+    assertThat(
+            Stream.of("ready", "cancelled", "aborted").map(name -> counts.required(name).asLong()))
+        .containsExactly(ready, cancelled, 0L);
   }
 
   @Test

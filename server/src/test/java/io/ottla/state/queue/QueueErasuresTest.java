@@ -96,9 +96,16 @@ class QueueErasuresTest {
     assertThat(result.cancelled()).isPositive().isEqualTo(counts.cancelled());
     assertThat(result.remaining()).isPositive().isEqualTo(10_000 - result.cancelled());
     queue.erase(offsets);
+    counts = queue.query(QueueView::counts);
+    assertThat(counts.cancelled()).isEqualTo(10_000);
+    assertThat(counts.ready()).isEqualTo(10_000);
     assertThat(queue.list(JobState.DEAD)).containsExactly(0L);
     assertThat(queue.change(19_999, QueueState.NEVER)).as("cancelling another job").isTrue();
     assertThat(queue.table.heapBytes()).isLessThan(40_000 / 3);
     queue.restartReplica();
+    queue.trim(queue.endOffset());
+    assertThat(queue.query(QueueView::counts).expired())
+        .as("9,999 jobs and a dead letter")
+        .isEqualTo(10_000);
   }
 }
