@@ -32,8 +32,12 @@ public record Header(String name, byte @Nullable [] value) {
    *
    * @param name the name
    * @param value the value, which is encoded as UTF-8
+   * @throws IllegalArgumentException if the value has an unpaired surrogate
    */
   public static Header of(String name, String value) {
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
+      throw new IllegalArgumentException("The header value has an unpaired surrogate.");
+    }
     return new Header(name, value.getBytes(StandardCharsets.UTF_8));
   }
 

@@ -1,6 +1,7 @@
 package io.ottla.client.consumer;
 
 import io.ottla.client.Experimental;
+import io.ottla.client.wire.Utf8;
 import java.time.Duration;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
@@ -94,10 +95,20 @@ public record ReadRequest(
    * its keys with a schema rejects it, and needs {@link #withKey(byte[])}.
    *
    * @param textKey the key, which is encoded in UTF-8; not empty
+   * @throws IllegalArgumentException if it has an unpaired surrogate
    */
   public ReadRequest withKey(String textKey) {
     return new ReadRequest(
-        cluster, topic, maxEvents, maxBytes, maxWait, filter, raw, textKey, null, newestFirst);
+        cluster,
+        topic,
+        maxEvents,
+        maxBytes,
+        maxWait,
+        filter,
+        raw,
+        Utf8.requireEncodable(textKey),
+        null,
+        newestFirst);
   }
 
   /**

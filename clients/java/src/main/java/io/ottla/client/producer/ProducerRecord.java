@@ -113,13 +113,14 @@ public final class ProducerRecord {
    * @param topic the topic name
    * @param key the key; may be null
    * @param json a single JSON value, stored verbatim except for surrounding whitespace
-   * @throws IllegalArgumentException if the text is invalid JSON or the JSON literal {@code null}
+   * @throws IllegalArgumentException if the text is invalid JSON or the JSON literal {@code null},
+   *     or if it or the key has an unpaired surrogate
    */
   public static ProducerRecord ofJson(String topic, @Nullable String key, String json) {
     return of(
         topic,
-        Utf8.bytes(key),
-        Utf8.bytes(JsonText.validate(Objects.requireNonNull(json, "json"))));
+        key == null ? null : Utf8.encode(key),
+        Utf8.encode(JsonText.validate(Objects.requireNonNull(json, "json"))));
   }
 
   /**

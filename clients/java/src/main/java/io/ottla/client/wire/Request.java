@@ -143,6 +143,7 @@ public final class Request {
   }
 
   private static String urlEncode(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+    return URLEncoder.encode(Utf8.requireEncodable(text), StandardCharsets.UTF_8)
+        .replace("+", "%20");
   }
 }

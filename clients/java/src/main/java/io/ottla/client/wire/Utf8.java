@@ -34,9 +34,37 @@ public final class Utf8 {
             + " bytes)";
   }
 
-  /** Encodes the text as UTF-8, or returns null if it is null. */
+  /** Encodes the text as UTF-8, or returns null if it is null. Replaces unpaired surrogates. */
   public static byte @Nullable [] bytes(@Nullable String text) {
     return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Encodes an application's text as UTF-8.
+   *
+   * @throws IllegalArgumentException see {@link #requireEncodable}
+   */
+  public static byte[] encode(String text) {
+    return requireEncodable(text).getBytes(StandardCharsets.UTF_8);
+  }
+
+  /**
+   * Returns the text.
+   *
+   * @throws IllegalArgumentException if it has an unpaired surrogate, which the JDK's encoders
+   *     would replace with a question mark
+   */
+  public static String requireEncodable(String text) {
+    int index = 0;
+    while (index < text.length()) {
+      int codePoint = text.codePointAt(index);
+      if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+        throw new IllegalArgumentException(
+            "The text has an unpaired surrogate at index " + index + ".");
+      }
+      index += Character.charCount(codePoint);
+    }
+    return text;
   }
 
   public static boolean isValid(byte[] bytes) {
