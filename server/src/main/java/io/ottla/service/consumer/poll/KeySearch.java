@@ -7,6 +7,7 @@ import io.ottla.service.fetch.reader.CandidateRecords;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.util.List;
@@ -188,14 +189,24 @@ final class KeySearch {
 
   private @Nullable CandidateRecords read(Range range) throws IOException {
     context.scan().throttle().release();
-    CandidateRecords read =
-        range.isEmpty()
-            ? null
-            : context
-                .source()
-                .read(reader, partition, range)
-                .orElseThrow(() -> new IOException("the partition has changed during the read"));
+    CandidateRecords read = range.isEmpty() ? null : readCandidates(range);
     context.scan().onSkipped(read == null || range.isIndexed() ? 0 : read.skippedBytes());
     return read;
+  }
+
+  private CandidateRecords readCandidates(Range range) throws IOException {
+    try {
+      return context
+          .source()
+          .read(reader, partition, range)
+          .orElseThrow(() -> new IOException("the partition has changed during the read"));
+    } catch (CorruptBatchException e) {
+      throw new CorruptBatchException(
+          ("partition %d has a corrupt batch at offset %d or later, which may have the key: repair"
+               + " it, delete the events up to it, or read another \"partition\" with a filter on"
+               + " the key (%s)")
+              .formatted(partition(), range.fromOffset(), e.getMessage()),
+          e);
+    }
   }
 }
