@@ -2,6 +2,7 @@ package io.ottla.http.codec;
 
 import static java.util.stream.Collectors.joining;
 
+import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
@@ -238,6 +239,11 @@ public final class Fields {
     } catch (IllegalArgumentException e) {
       throw invalid("key_base64", "must be Base64");
     }
+  }
+
+  /** Returns whether {@code key} is text that no schema can have encoded; see {@link TextKeys}. */
+  public boolean hasPlainTextKey() throws InvalidJsonException {
+    return text("key").filter(TextKeys::isPlain).isPresent();
   }
 
   /** Returns the {@code partition} field, or empty if it is absent. */

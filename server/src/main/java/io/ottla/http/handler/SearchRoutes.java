@@ -92,6 +92,7 @@ public final class SearchRoutes {
             "cluster",
             "partition",
             "key",
+            "key_base64",
             "text",
             "header",
             "filter",
@@ -112,13 +113,13 @@ public final class SearchRoutes {
         throw fields.invalid("since", "must not be later than \"until\"");
       }
       EventFilter filter =
-          new EventFilter(
-              parseBytes(fields, "key"), parseText(fields), fields.text("header"), since, until);
+          new EventFilter(fields.key(), parseText(fields), fields.text("header"), since, until);
       return new SearchRequest(
           fields.text("cluster"),
           fields.requiredText("topic"),
           fields.partition(),
           filter,
+          fields.hasPlainTextKey(),
           orProblem(fields.filter()),
           filterHash(fields, since, until),
           Paging.parseLimit(fields),
@@ -129,19 +130,14 @@ public final class SearchRoutes {
     }
 
     private static Optional<ByteBuffer> parseText(Fields fields) throws InvalidJsonException {
-      Optional<ByteBuffer> text = parseBytes(fields, "text");
+      Optional<ByteBuffer> text =
+          fields.has("text")
+              ? Optional.of(ByteBuffer.wrap(Utf8.encode(fields.requiredText("text"), "text")))
+              : Optional.empty();
       if (text.isPresent() && text.get().remaining() > MAX_TEXT_BYTES) {
         throw fields.invalid("text", "must have at most " + MAX_TEXT_BYTES + " bytes");
       }
       return text;
-    }
-
-    private static Optional<ByteBuffer> parseBytes(Fields fields, String name)
-        throws InvalidJsonException {
-      Optional<String> text = fields.text(name);
-      return text.isPresent()
-          ? Optional.of(ByteBuffer.wrap(Utf8.encode(text.get(), name)))
-          : Optional.empty();
     }
 
     private static OptionalLong parseTimestamp(Fields fields, String name)
@@ -165,7 +161,7 @@ public final class SearchRoutes {
         throws InvalidJsonException {
       return List.of(
                   fields.partition(),
-                  fields.text("key"),
+                  fields.key(),
                   fields.text("text"),
                   fields.text("header"),
                   since,

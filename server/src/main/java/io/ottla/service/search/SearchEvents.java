@@ -2,6 +2,7 @@ package io.ottla.service.search;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.TextKeys;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -58,6 +59,12 @@ public final class SearchEvents {
   public ServiceResult<SearchResult> search(SearchRequest request) {
     return resolver
         .topic(request.cluster(), request.topic(), request.expression())
+        .then(
+            found ->
+                request.isPlainTextKey()
+                    ? TextKeys.validate(found.cluster().view(), found.topic(), "key")
+                        .map(_ -> found)
+                    : ServiceResult.ok(found))
         .then(
             topicRef -> {
               Optional<SearchCursor> cursor = request.cursor().flatMap(SearchCursor::decode);

@@ -10,6 +10,7 @@ import java.util.OptionalInt;
  * A request to start or resume a search of a topic.
  *
  * @param partition the partition to search, or empty for all partitions
+ * @param isPlainTextKey whether the filter's key was given as text that no schema can have encoded
  * @param expression a CEL filter that events must match as well
  * @param filterHash a hash of the filters, used to reject a cursor from a different search
  * @param maxEvents the maximum number of events to return, at least 1
@@ -23,6 +24,7 @@ public record SearchRequest(
     String topic,
     OptionalInt partition,
     EventFilter filter,
+    boolean isPlainTextKey,
     Optional<Filter> expression,
     int filterHash,
     int maxEvents,

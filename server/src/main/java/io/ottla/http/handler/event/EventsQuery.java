@@ -1,6 +1,5 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
@@ -232,7 +231,7 @@ final class EventsQuery {
         lastEventId.isEmpty() ? fields.text("cursor") : Optional.of(lastEventId),
         filter,
         key,
-        fields.text("key").filter(TextKeys::isPlain).isPresent(),
+        fields.hasPlainTextKey(),
         order,
         limits());
   }

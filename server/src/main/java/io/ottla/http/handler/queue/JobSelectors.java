@@ -2,6 +2,7 @@ package io.ottla.http.handler.queue;
 
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
+import io.ottla.cluster.api.TextKeys;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
@@ -99,6 +100,11 @@ final class JobSelectors {
     }
     if (fields.has("events")) {
       return parsePositions(fields.objects("events", POSITION_FIELDS), queue);
+    }
+    if (fields.hasPlainTextKey()) {
+      for (QueuePartition partition : queue.partitions()) {
+        var _ = orProblem(TextKeys.validate(queue.cluster().view(), partition.topic(), "key"));
+      }
     }
     JobState[] states =
         Stream.of(JobState.values()).filter(JobState::isTracked).toArray(JobState[]::new);

@@ -2036,8 +2036,13 @@ paths:
         - $ref: '#/components/parameters/AccessToken'
         - name: key
           in: query
-          description: Matches events with exactly this key
+          description: Matches events with exactly this key. A topic that validates its keys rejects plain text.
           schema: {type: string}
+        - name: key_base64
+          in: query
+          x-stability: experimental
+          description: Like `key`, for a binary key or one with a schema. It has the stored bytes in Base64, as a read with `raw=true` does.
+          schema: {type: string, contentEncoding: base64}
         - name: text
           in: query
           description: Matches events whose value contains this text, as UTF-8 or with JSON escape sequences for its special characters
