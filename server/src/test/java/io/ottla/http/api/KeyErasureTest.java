@@ -3,12 +3,16 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.cluster.runtime.OfflineRecovery;
+import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -86,7 +90,13 @@ class KeyErasureTest {
       topic.send("POST", path, "{'schemaType':'JSON','schema':'true'}").ok(200);
     }
     topic.send("PATCH", "/topic/t", "{'schema_validation':'framed'}").ok(200);
+    topic.send("POST", "/queue", "{'name':'q','topics':['t']}").ok(201);
 
+    topic.send("GET", "/search?topic=t&key=bob", null).invalid("key");
+    assertThat(topic.get("/search?topic=t&key_base64=Ym9i").findValuesAsString("key"))
+        .containsOnly("bob");
+    topic.send("POST", "/queue/q/cancel", "{'key':'bob'}").invalid("key");
+    topic.send("POST", "/queue/q/cancel", "{'key_base64':'Ym9i'}").ok(200);
     topic.send("POST", "/topic/t/erasures", "{'keys':['bob']}").problem(400, "invalid_request");
     topic
         .send("POST", "/topic/t/erasures", "{'keys':['\\u0000stored'],'keys_base64':['Ym9i']}")
@@ -384,13 +394,14 @@ class KeyErasureTest {
   @Tag("merge")
   void erasureIsRepeatedAfterARecoveryFromAReplicaThatMissedIt() throws IOException {
     String id;
-    int group;
+    GroupSpec group;
     try (var server = EmbeddedDeployment.open(data)) {
       var topic = new ErasableTopic(server.api());
       topic.send("POST", "/cluster", "{'name':'c','num_brokers':3}").ok(201);
       topic.create(1, "none").publish(0, 1);
       Cluster cluster = server.deployment().onlineClusters().getFirst();
-      group = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
+      int number = cluster.view().topic("t").orElseThrow().groupOfPartition().getFirst();
+      group = ClusterLayout.groups(cluster.identity()).get(number);
       await()
           .untilAsserted(
               () ->
@@ -403,9 +414,13 @@ class KeyErasureTest {
       id = topic.startErasure();
       assertThat(topic.awaitErasure(id)).isEqualTo(4);
     }
+    for (String broker : List.of("c/broker-2", "c/broker-3")) {
+      new SystemDisk().deleteTree(data.resolve(broker).resolve("raft/" + group.id()));
+      new SystemDisk().deleteTree(data.resolve(broker).resolve("checkpoints/" + group.number()));
+    }
     try (var recovery =
         OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
-      assertThat(recovery.recoverGroup("c", group, OptionalInt.of(1), true))
+      assertThat(recovery.recoverGroup("c", group.number(), OptionalInt.of(1), true))
           .isInstanceOf(ServiceResult.Ok.class);
     }
 
@@ -416,6 +431,36 @@ class KeyErasureTest {
       assertThat(topic.awaitErasure(id)).isEqualTo(4);
       assertThat(topic.keys("t", 0))
           .containsExactly("bob", "bob", "bob", "bob", "ann", "bob", "bob", "ann");
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void erasureWaitsForAFullDiskWithoutHinderingReadersOrWorkers() throws IOException {
+    var disk = new FaultInjectingDisk();
+    disk.setSpace(_ -> new DiskSpace(900_000_000, 1_000_000_000));
+    try (var server = EmbeddedDeployment.open(data, disk)) {
+      ErasableTopic topic = createCluster(server).create(1, "none");
+      topic.send("POST", "/topic", "{'name':'other','partitions':1}").ok(201);
+      topic.send("POST", "/queue", "{'name':'q','topics':['t']}").ok(201);
+      topic.publish(0, 1);
+      disk.setSpace(_ -> new DiskSpace(90_000_000, 1_000_000_000));
+      await().until(() -> topic.send("POST", "/events?topic=other", "{'value':0}").status() == 507);
+
+      String id =
+          topic
+              .send("POST", "/topic/t/erasures", "{'keys':['ann'],'force':true}")
+              .ok(202)
+              .required("id")
+              .asString();
+
+      topic.awaitDelay(id, "disk_full");
+      assertThat(topic.keys("t", 0)).hasSize(5);
+      assertTakesOnlyBobsJobs(topic);
+      assertThat(topic.status(id).required("state").asString()).isEqualTo("running");
+      disk.setSpace(_ -> new DiskSpace(900_000_000, 1_000_000_000));
+      assertThat(topic.awaitErasure(id)).isEqualTo(2);
+      assertThat(topic.keys("t", 0)).containsExactly("bob", "bob", "bob");
     }
   }
 

@@ -50,6 +50,7 @@ class FeatureMatrixIT {
     SCHEMA(SchemaFeature::new),
     EVENT_ID(EventIdFeature::new),
     FILTERED_READ(FilteredReadFeature::new),
+    ERASED_KEY(ErasedKeyFeature::new),
     HTTP_TRANSACTION(HttpTransactionFeature::new),
     OPEN_TRANSACTION(OpenTransactionFeature::new),
     ABORTED_TRANSACTION(AbortedTransactionFeature::new);
