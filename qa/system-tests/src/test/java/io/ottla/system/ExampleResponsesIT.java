@@ -69,11 +69,13 @@ class ExampleResponsesIT {
       List.of("createCluster", "stopBroker", "startBroker");
 
   /**
-   * Operations whose response bodies are not compared, because they are files or have their own
-   * golden files.
+   * Operations whose response bodies are not compared, because they are files, have their own
+   * golden files, or depend on the machine's disk.
    */
   private static final Set<String> HEADERS_ONLY_OPERATIONS =
       Set.of(
+          "describeDisks",
+          "describeProblems",
           "getMetrics",
           "getOpenApi",
           "getDocs",

@@ -10,6 +10,7 @@ import io.ottla.platform.disk.DiskSpace;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
@@ -74,6 +75,7 @@ final class CapacityMeter {
 
   /** Returns a monitor of the first data directory, which holds this node's quorum voter. */
   DiskSpaceMonitor newVoterSpaceMonitor() {
-    return new DiskSpaceMonitor(disk, reserve, List.of(dataDirectories.getFirst()));
+    return new DiskSpaceMonitor(
+        disk, reserve, List.of(dataDirectories.getFirst()), InstantSource.system());
   }
 }

@@ -10,6 +10,7 @@ import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.DeploymentLock;
 import io.ottla.cluster.directory.layout.LogDirectories;
+import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.ClusterLoader.ExistingClusters;
@@ -465,6 +466,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   /** Returns the disk that holds all files of the deployment. */
   public Disk disk() {
     return config.disk();
+  }
+
+  /** Returns the space to keep free on each disk. */
+  public DiskReserve diskReserve() {
+    return config.reserve();
   }
 
   /** Returns the online clusters, ordered by cluster number. */

@@ -1,11 +1,15 @@
 package io.ottla.http.handler;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.ottla.service.admin.RetentionNotes;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.transaction.DescribeTransactions.TransactionDescription;
 import io.ottla.state.metadata.TopicConfig;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -19,6 +23,7 @@ record TopicJson(
     int partitions,
     long retentionMs,
     long retentionBytes,
+    @JsonInclude(Include.NON_ABSENT) Optional<String> retentionNote,
     long segmentBytes,
     String compression,
     String cleanupPolicy,
@@ -64,6 +69,7 @@ record TopicJson(
         topic.partitions().size(),
         config.retentionMs(),
         config.retentionBytes(),
+        RetentionNotes.of(topic),
         config.segmentBytes(),
         config.compression().configName(),
         config.cleanupPolicy().text(),

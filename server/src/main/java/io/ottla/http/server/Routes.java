@@ -13,6 +13,7 @@ import io.ottla.http.handler.HistoryRoutes;
 import io.ottla.http.handler.LimitRoutes;
 import io.ottla.http.handler.NodeRoutes;
 import io.ottla.http.handler.OffsetRoutes;
+import io.ottla.http.handler.ProblemRoutes;
 import io.ottla.http.handler.ProducerRoutes;
 import io.ottla.http.handler.SearchRoutes;
 import io.ottla.http.handler.TokenRoutes;
@@ -85,6 +86,7 @@ final class Routes {
     routes.addAll(new TopicRoutes(services).routes());
     routes.addAll(new ErasureRoutes(services).routes());
     routes.addAll(new LimitRoutes(services).routes());
+    routes.addAll(new ProblemRoutes(services, warnings).routes());
     routes.addAll(new FeatureRoutes(services).routes());
     routes.addAll(new ProducerRoutes(services).routes());
     routes.addAll(new EventRoutes(services).routes());

@@ -94,20 +94,63 @@ public final class Readiness {
   public List<String> warnings() {
     List<String> warnings = new ArrayList<>();
     deployment.safeMode().describe().ifPresent(warnings::add);
-    deployment
-        .creator()
-        .startupFailure()
-        .ifPresent(reason -> warnings.add("Kafka clients cannot connect: " + reason));
     for (Cluster cluster : deployment.onlineClusters()) {
       cluster
           .diskFullReason()
           .ifPresent(reason -> warnings.add("publishing is rejected: " + reason));
-      reasonPortsNotOpen(cluster).ifPresent(warnings::add);
       if (cluster.isMultiNode()) {
         warnings.addAll(cluster.reasonsNotReady());
       }
     }
     deployment.nodes().ifPresent(nodes -> warnings.addAll(warnings(nodes)));
+    warnings.addAll(warningsOfThisProcess());
+    return warnings;
+  }
+
+  /**
+   * Returns those {@link #reasonsNotReady} whose cause is in this process, and not in a cluster or
+   * in the controller quorum.
+   */
+  public List<String> reasonsOfThisProcess() {
+    if (deployment.isStopping()) {
+      return List.of(STOPPING);
+    }
+    List<String> reasons = new ArrayList<>();
+    if (deployment.safeMode().isLocal()) {
+      reasons.add(SafeMode.MESSAGE);
+    }
+    if (deployment.nodes().isPresent()) {
+      Nodes nodes = deployment.nodes().get();
+      reasonExcluded(nodes).ifPresent(reasons::add);
+      nodes
+          .quorum()
+          .view()
+          .clusters()
+          .forEach(listed -> reasonNotOpen(listed).ifPresent(reasons::add));
+      deployment.onlineClusters().forEach(cluster -> reasons.addAll(reasonsNotServing(cluster)));
+    }
+    return reasons;
+  }
+
+  /** Returns those {@link #warnings} that concern this process's ports, links, clock and keys. */
+  public List<String> warningsOfThisProcess() {
+    List<String> warnings = new ArrayList<>();
+    deployment
+        .creator()
+        .startupFailure()
+        .ifPresent(reason -> warnings.add("Kafka clients cannot connect: " + reason));
+    deployment
+        .onlineClusters()
+        .forEach(cluster -> reasonPortsNotOpen(cluster).ifPresent(warnings::add));
+    if (deployment.nodes().isPresent()) {
+      Nodes nodes = deployment.nodes().get();
+      if (nodes.quorum().isRecoveryIncomplete()) {
+        warnings.add(RECOVERY_INCOMPLETE);
+      }
+      warnings.addAll(nodes.members().describeBrokenLinks());
+      warnings.addAll(nodes.describeWrongClocks());
+      warnings.addAll(nodes.members().certificateWarnings());
+    }
     return warnings;
   }
 
@@ -119,12 +162,6 @@ public final class Readiness {
     if (!nodes.quorum().isControllerReachable()) {
       warnings.add(NO_CONTROLLER);
     }
-    if (nodes.quorum().isRecoveryIncomplete()) {
-      warnings.add(RECOVERY_INCOMPLETE);
-    }
-    warnings.addAll(nodes.members().describeBrokenLinks());
-    warnings.addAll(nodes.describeWrongClocks());
-    warnings.addAll(nodes.members().certificateWarnings());
     return warnings;
   }
 

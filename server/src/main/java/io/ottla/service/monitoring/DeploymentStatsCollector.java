@@ -87,31 +87,16 @@ public final class DeploymentStatsCollector {
 
   private ClusterStats clusterStats(Cluster cluster) {
     List<GroupStats> groups = new ArrayList<>();
-    List<ReplicaStats> replicas = new ArrayList<>();
     groups.add(new GroupStats(METADATA_GROUP, cluster.hasMetadataLeader(), Optional.empty()));
-    replicas.addAll(
-        replicaStats(
-            METADATA_GROUP,
-            cluster.locator().localBrokers().stream()
-                .filter(
-                    broker ->
-                        !cluster.identity().usesCells() || ClusterLayout.cellOf(broker.id()) == 0)
-                .toList()));
     for (ClusterDataGroup group : cluster.dataGroups()) {
       boolean hasLeader = group.leader().isPresent();
       groups.add(
           new GroupStats(group.number(), hasLeader, Optional.of(group.accumulator().histograms())));
-      replicas.addAll(
-          replicaStats(
-              group.number(),
-              group.replicas().stream()
-                  .filter(cluster.locator().localBrokers()::contains)
-                  .toList()));
     }
     return new ClusterStats(
         cluster.name(),
         groups,
-        replicas,
+        replicaStats(cluster),
         cluster.locator().localBrokers().stream()
             .map(broker -> brokerStats(cluster, broker))
             .toList(),
@@ -124,6 +109,22 @@ public final class DeploymentStatsCollector {
             cluster.rejectionCounts()),
         new ClusterStats.CopyStats(
             cluster.copies().fetchedBytes(), cluster.copies().reusedBytes()));
+  }
+
+  /** Returns the statistics of a cluster's replicas in this process. */
+  static List<ReplicaStats> replicaStats(Cluster cluster) {
+    List<Broker> local = cluster.locator().localBrokers();
+    List<Broker> withMetadata =
+        local.stream()
+            .filter(
+                broker -> !cluster.identity().usesCells() || ClusterLayout.cellOf(broker.id()) == 0)
+            .toList();
+    List<ReplicaStats> replicas = new ArrayList<>(replicaStats(METADATA_GROUP, withMetadata));
+    for (ClusterDataGroup group : cluster.dataGroups()) {
+      replicas.addAll(
+          replicaStats(group.number(), group.replicas().stream().filter(local::contains).toList()));
+    }
+    return replicas;
   }
 
   private static List<ReplicaStats> replicaStats(int group, List<Broker> brokers) {
@@ -169,7 +170,7 @@ public final class DeploymentStatsCollector {
         broker.raft().map(RaftBroker::erasureOverdue).orElse(Duration.ZERO));
   }
 
-  private static Path dataDirectory(Cluster cluster, Broker broker) {
+  static Path dataDirectory(Cluster cluster, Broker broker) {
     Path logDirectory = Path.of(cluster.identity().logDirectory());
     Path directory = broker.directory();
     for (int i = 0; i <= logDirectory.getNameCount(); i++) {

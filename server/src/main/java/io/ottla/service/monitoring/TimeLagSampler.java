@@ -12,9 +12,13 @@ import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
@@ -47,14 +51,20 @@ public final class TimeLagSampler implements AutoCloseable {
   /**
    * The time lags in one state of a cluster. While it lasts, each lag above zero grows with time.
    *
+   * @param unreadable the groups whose oldest uncommitted event in some partition was unreadable
    * @param wallMs when the lags were measured
    * @param isReusable whether the age of every oldest uncommitted event is known
    * @param elapsedMs the time from the measurement to the latest pass
    */
   private record ClusterLags(
-      Map<LagKey, Long> lagsMs, long wallMs, boolean isReusable, long elapsedMs) {
+      Map<LagKey, Long> lagsMs,
+      Set<String> unreadable,
+      long wallMs,
+      boolean isReusable,
+      long elapsedMs) {
     ClusterLags asOf(long nowWallMs) {
-      return new ClusterLags(lagsMs, wallMs, isReusable, Math.max(0, nowWallMs - wallMs));
+      return new ClusterLags(
+          lagsMs, unreadable, wallMs, isReusable, Math.max(0, nowWallMs - wallMs));
     }
   }
 
@@ -83,6 +93,23 @@ public final class TimeLagSampler implements AutoCloseable {
     return OptionalLong.of(lagMs == 0 ? 0 : lagMs + lags.elapsedMs());
   }
 
+  /** Like {@link #lagMs}, but returns the time of the oldest event. Empty if there was none. */
+  Optional<Instant> oldestEventTime(ServingCluster cluster, String group, String topic) {
+    ClusterLags lags = latest.get(cluster.id());
+    Long lagMs = lags == null ? null : lags.lagsMs().get(new LagKey(group, topic));
+    if (lags == null || lagMs == null) {
+      refreshRequests.release();
+      return Optional.empty();
+    }
+    return lagMs == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(lags.wallMs() - lagMs));
+  }
+
+  /** Returns whether the latest pass could not read one of the group's oldest events. */
+  boolean hasFailed(ServingCluster cluster, String group) {
+    ClusterLags lags = latest.get(cluster.id());
+    return lags != null && lags.unreadable().contains(group);
+  }
+
   private boolean runOnce() throws InterruptedException {
     var _ = refreshRequests.tryAcquire(INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
     refreshRequests.drainPermits();
@@ -108,15 +135,17 @@ public final class TimeLagSampler implements AutoCloseable {
 
   private ClusterLags measure(ServingCluster cluster, long wallMs) {
     Map<LagKey, Long> lagsMs = new HashMap<>();
+    Set<String> unreadable = new HashSet<>();
     boolean isReusable = true;
     for (Group group : NamedGroups.listLocal(cluster)) {
-      isReusable &= closed.getCount() > 0 && measure(cluster, group, lagsMs);
+      isReusable &= closed.getCount() > 0 && measure(cluster, group, lagsMs, unreadable);
     }
-    return new ClusterLags(lagsMs, wallMs, isReusable, 0);
+    return new ClusterLags(lagsMs, unreadable, wallMs, isReusable, 0);
   }
 
   /** Records a group's lags. Returns false if an event is unreadable or has a future timestamp. */
-  private static boolean measure(ServingCluster cluster, Group group, Map<LagKey, Long> samples) {
+  private static boolean measure(
+      ServingCluster cluster, Group group, Map<LagKey, Long> samples, Set<String> unreadable) {
     Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
     DescribeOffsets.consumedPartitions(group)
         .forEach(partition -> partitions.put(partition, OptionalLong.empty()));
@@ -125,11 +154,15 @@ public final class TimeLagSampler implements AutoCloseable {
         instanceof ServiceResult.Ok<OffsetsResult>(OffsetsResult progress)) {
       for (PartitionProgress partition : progress.partitions()) {
         LagKey key = new LagKey(group.name(), partition.topic());
-        partition.lagMs().ifPresent(lagMs -> samples.merge(key, lagMs, Math::max));
+        partition
+            .lagMs()
+            .ifPresentOrElse(
+                lagMs -> samples.merge(key, lagMs, Math::max), () -> unreadable.add(group.name()));
       }
       return progress.partitions().stream()
           .allMatch(partition -> partition.lag() == 0 || partition.lagMs().orElse(0) > 0);
     }
+    unreadable.add(group.name());
     return false;
   }
 

@@ -1,6 +1,7 @@
 package io.ottla.service.queue;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.queue.QueueActivity.LastSeen;
@@ -93,6 +94,24 @@ public enum QueueHealth {
       return RETRYING;
     }
     return counts.unstable() > 0 ? OPEN_TRANSACTION : OK;
+  }
+
+  /** Like {@link #of}, but asks the leaders for the other inputs, if the counts need them. */
+  public static ServiceResult<QueueHealth> query(ServedQueue served, QueueCounts counts) {
+    boolean mayBeBlocked =
+        served.queue().settings().orderedByPartition() && counts.unfinished() > 0;
+    ServiceResult<Boolean> blocked =
+        mayBeBlocked
+            ? served
+                .failures()
+                .map(all -> all.stream().anyMatch(each -> each.blocking().isPresent()))
+            : ServiceResult.ok(false);
+    boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;
+    return blocked.then(
+        isBlocked ->
+            dependsOnActivity
+                ? served.lastSeen().map(seen -> of(served, counts, Optional.of(seen), isBlocked))
+                : ServiceResult.ok(of(served, counts, Optional.empty(), isBlocked)));
   }
 
   /** Returns whether this condition loses work, so that no other state may hide it. */

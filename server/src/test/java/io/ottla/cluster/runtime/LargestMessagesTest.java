@@ -14,6 +14,8 @@ import io.ottla.replication.rpc.PeerServer;
 import io.ottla.replication.rpc.RpcCodec;
 import io.ottla.replication.rpc.RpcDispatcher;
 import io.ottla.replication.rpc.RpcRequest;
+import io.ottla.service.monitoring.DiskUsage;
+import io.ottla.service.monitoring.NodeChecks;
 import io.ottla.service.produce.SchemaRejections;
 import io.ottla.service.webhook.incoming.RequestSummary;
 import io.ottla.state.group.model.Group;
@@ -87,6 +89,8 @@ class LargestMessagesTest {
     add(
         MessageShape.of(LIMITS.of(StateKind.INCOMING_WEBHOOKS), RequestSummary.MAX_REJECTIONS),
         "incoming_webhook_requests");
+    add(MessageShape.of(NodeChecks.MAX_REPORTED, /* commands */ 1), "node_problems");
+    add(MessageShape.of(ClusterIdentity.MAX_BROKERS, DiskUsage.MAX_TOPICS), "disk_usage");
     add(MessageShape.of(SchemaRejections.MAX_RECENT), "schema_rejections");
     add(MessageShape.of(SEGMENTS), "list_segments list_segments_in_range segment_layout");
     add(MessageShape.of(PARTITIONS), "replica_extents traffic_counters");

@@ -109,6 +109,39 @@ class AnyNodeTest {
   }
 
   @Test
+  void everyNodeListsTheSameProblemsAndAllDisks() {
+    long hourAgoMs = System.currentTimeMillis() - 3_600_000;
+    send("POST", "/events?topic=$", "{'value':1,'timestamp':" + hourAgoMs + "}").ok(201);
+    get("/events?topic=$&group=$&auto_commit=false&session_timeout_ms=600000");
+    send("POST", "/queue", "{'name':'q$','topics':['$']}").ok(201);
+    send("PATCH", "/queue/q$", "{'paused':true}").ok(200);
+
+    for (int node : nodes.ids()) {
+      Api api = nodes.api(node);
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(api.get("/problems?name=" + name).ok(200).findValuesAsString("code"))
+                      .containsExactly("group_lagging"));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(api.get("/problems?name=q" + name).ok(200).findValuesAsString("code"))
+                      .containsExactly("paused"));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(api.get("/problems?type=node").ok(200).findValuesAsString("summary"))
+                      .isEmpty());
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(api.get("/disks").ok(200).findValuesAsString("node"))
+                      .containsExactly("1", "2", "3", "4"));
+    }
+  }
+
+  @Test
   void everyNodeReportsTheReplicatedLimitsAndDeletesProducers() {
     for (int node : nodes.ids()) {
       JsonNode report = get("/limits");

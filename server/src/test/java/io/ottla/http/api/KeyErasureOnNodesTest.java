@@ -62,6 +62,11 @@ class KeyErasureOnNodesTest {
       await().untilAsserted(() -> topic.send("PATCH", "/cluster/c", "{'num_brokers':6}").ok(200));
       topic.awaitDelay(id, "bucket_unavailable");
       ErasureTest.eventually().until(() -> isOverdue(nodes));
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(topic.get("/problems").findValuesAsString("code"))
+                      .containsOnlyOnce("erasure_overdue", "erasure_waiting"));
       nodes.awaitInSync();
       nodes.stop(3);
       bucket.heal();

@@ -295,6 +295,11 @@ class KeyErasureTest {
 
       topic.awaitDelay(id, "bucket_unavailable");
       assertThat(topic.status(id).required("remaining_offsets").asLong()).isEqualTo(35);
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(server.api().get("/problems?type=topic").ok(200).toString())
+                      .contains("erasure_waiting", "ottla topic erasures --cluster c t"));
     }
     bucket.heal();
     try (var server = EmbeddedDeployment.open(data, new SystemDisk(), settings)) {

@@ -89,6 +89,8 @@ class PermissionsTest {
       GET /producer | odrws
       DELETE /producer?owner=token:none | o
       GET /limits | o
+      GET /problems | odrws
+      GET /disks | o
       POST /manifest {} | o
       GET /manifest | o
       GET /feature | odrws

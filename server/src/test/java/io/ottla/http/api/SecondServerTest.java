@@ -221,6 +221,8 @@ class SecondServerTest {
 
       eventually(() -> assertThat(erasureMetric(api)).endsWith(" 1.0"));
       eventually(() -> assertThat(erasureWarning(api)).contains("ottla backup delete c-"));
+      assertThat(api.get("/problems").ok(200).findValuesAsString("code"))
+          .contains("backup_erasure_overdue");
 
       api.delete("/backup/c?force=true").ok(204);
       eventually(() -> assertThat(erasureMetric(api)).isEmpty());

@@ -164,6 +164,8 @@ final class RouteSamples {
       DELETE /transaction/none
       DELETE /transactional-id?name=none
       GET /limits
+      GET /problems
+      GET /disks
       GET /manifest
       POST /manifest {"yaml":"topics: [{name: t}]","dry_run":true}
       POST /feature/upgrade {"level":1}

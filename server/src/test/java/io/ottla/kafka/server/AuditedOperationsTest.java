@@ -229,7 +229,7 @@ class AuditedOperationsTest {
       GET /, GET /favicon.ico, GET /openapi.yaml, GET /docs, GET /docs/{file}, GET /console, GET /console/{file},
       GET /health/live, GET /health/ready, GET /metrics, GET /history, GET /limits, GET /feature, GET /node,
       GET /caller, GET /audit, GET /token, GET /backup, GET /backup/{name}/progress, GET /restore, GET /restore/{id},
-      GET /backup/{name}/leases,
+      GET /backup/{name}/leases, GET /problems, GET /disks,
       GET /cluster, GET /cluster/{name}, GET /cluster/{name}/check,
       GET /topic, GET /topic/{name}, GET /topic/{name}/volume, GET /topic/{name}/rejections,
       GET /topic/{name}/erasures, GET /topic/{name}/erasures/{id},

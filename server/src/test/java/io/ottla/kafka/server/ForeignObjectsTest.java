@@ -97,6 +97,7 @@ class ForeignObjectsTest {
       DELETE /transactional-id?prefix=victim
       DELETE /producer?owner=token:victim&idle_ms=0
       GET /limits
+      GET /disks
       POST /manifest {'yaml':'queues: [{name: victim-queue, paused: true}]'}
       GET /manifest
       POST /feature/upgrade {'level':1}
@@ -221,6 +222,7 @@ class ForeignObjectsTest {
       GET /caller
       GET /feature
       GET /history
+      GET /problems
       GET /console
       GET /console/missing.js
       GET /favicon.ico

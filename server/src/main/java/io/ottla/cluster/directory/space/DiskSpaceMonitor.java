@@ -5,6 +5,8 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
@@ -26,9 +28,10 @@ public final class DiskSpaceMonitor {
 
   private final Disk disk;
   private final DiskReserve reserve;
+  private final InstantSource clock;
   private volatile List<Path> directories;
   private volatile List<MeasuredSpace> readings;
-  private volatile boolean hasFreeSpace = true;
+  private volatile Optional<Instant> belowReserveSince = Optional.empty();
 
   /** The level of free space on a disk. */
   public enum Level {
@@ -65,8 +68,10 @@ public final class DiskSpaceMonitor {
    *
    * @param directories the broker directories, ordered by broker id
    */
-  public DiskSpaceMonitor(Disk disk, DiskReserve reserve, List<Path> directories) {
+  public DiskSpaceMonitor(
+      Disk disk, DiskReserve reserve, List<Path> directories, InstantSource clock) {
     this.disk = disk;
+    this.clock = clock;
     this.reserve = reserve;
     this.directories = List.copyOf(directories);
     this.readings = directories.stream().map(_ -> MeasuredSpace.UNKNOWN).toList();
@@ -97,7 +102,8 @@ public final class DiskSpaceMonitor {
       allNormal &= newReadings[i].level() == Level.NORMAL;
     }
     readings = List.of(newReadings);
-    hasFreeSpace = allNormal;
+    belowReserveSince =
+        allNormal ? Optional.empty() : belowReserveSince.or(() -> Optional.of(clock.instant()));
   }
 
   private MeasuredSpace measure(Path directory, MeasuredSpace previous) {
@@ -177,7 +183,12 @@ public final class DiskSpaceMonitor {
 
   /** Returns whether no disk is below its reserve. */
   public boolean hasFreeSpace() {
-    return hasFreeSpace;
+    return belowReserveSince.isEmpty();
+  }
+
+  /** Returns since when every poll has found a disk below its reserve, or empty if none is. */
+  public Optional<Instant> belowReserveSince() {
+    return belowReserveSince;
   }
 
   /** Returns whether the broker's disk was below its reserve at the latest poll. */

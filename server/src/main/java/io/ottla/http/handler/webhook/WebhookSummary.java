@@ -3,7 +3,6 @@ package io.ottla.http.handler.webhook;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.handler.queue.FailuresJson;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.service.queue.QueueHealth;
@@ -79,7 +78,7 @@ final class WebhookSummary {
       lagByTopic.merge(webhook.cluster().name() + "/" + topic.name(), backlogOf(counts), Math::max);
       total = total.plus(counts);
     }
-    QueueHealth health = healthOf(webhook, total);
+    QueueHealth health = orProblem(QueueHealth.query(webhook, total));
     String condition =
         state == WebhookState.SENDING || health.isLoss() ? health.publicName() : state.text();
     conditionsById.put(webhook.queue().id(), condition);
@@ -91,21 +90,6 @@ final class WebhookSummary {
     return counts.isPresent()
         ? counts.get()
         : orProblem(webhook.awaitReady().then(ServedQueue::counts));
-  }
-
-  /** Makes further queries only if the counts leave the health open. */
-  private static QueueHealth healthOf(ServedQueue webhook, QueueCounts counts)
-      throws ProblemException {
-    boolean isBlocked =
-        webhook.queue().settings().orderedByPartition()
-            && counts.unfinished() > 0
-            && !FailuresJson.of(webhook).blockedBy().isEmpty();
-    boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;
-    return QueueHealth.of(
-        webhook,
-        counts,
-        dependsOnActivity ? Optional.of(orProblem(webhook.lastSeen())) : Optional.empty(),
-        isBlocked);
   }
 
   private static long backlogOf(QueueCounts counts) {

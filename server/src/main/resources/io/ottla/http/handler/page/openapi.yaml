@@ -2855,6 +2855,77 @@ paths:
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
+  /problems:
+    get:
+      operationId: describeProblems
+      tags: [Operating]
+      x-stability: experimental
+      summary: List what needs attention
+      description: |
+        Checks the resources that the caller may describe, on all nodes. Whatever could not be checked is itself a problem, with the code
+        `not_checked`, which `type` and `name` do not filter out.
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+        - name: type
+          in: query
+          description: Check only resources of this type
+          schema: {type: string, enum: [deployment, node, cluster, backup, topic, group, queue, webhook, incoming_webhook]}
+        - name: name
+          in: query
+          description: Check only resources with this name
+          schema: {type: string}
+      responses:
+        '200':
+          description: The most urgent problems, in that order
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [problems, total]
+                properties:
+                  problems:
+                    type: array
+                    maxItems: 100
+                    items: {$ref: '#/components/schemas/HealthProblem'}
+                  total: {description: 'The number of problems, including those that are not listed', type: integer}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /disks:
+    get:
+      operationId: describeDisks
+      tags: [Operating]
+      x-stability: experimental
+      summary: Show what takes the space in each data directory
+      description: Requires permission to describe all resources.
+      responses:
+        '200':
+          description: The data directories of all nodes
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [disks, unavailable_nodes]
+                properties:
+                  disks:
+                    type: array
+                    items: {$ref: '#/components/schemas/DiskUsage'}
+                  unavailable_nodes:
+                    description: The nodes that did not respond, or could not measure every directory
+                    type: array
+                    items: {type: integer}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /limits:
     get:
       operationId: describeLimits
@@ -6320,6 +6391,110 @@ components:
               reason: {type: string}
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
+    HealthProblem:
+      type: object
+      x-stability: experimental
+      required: [code, severity, resource, summary, since, remedy, commands]
+      properties:
+        code:
+          type: string
+          x-extensible-enum:
+            - not_checked
+            - no_controller
+            - node_not_ready
+            - cluster_offline
+            - cluster_unavailable
+            - publishing_rejected
+            - replica_stalled
+            - node_unreachable
+            - node_degraded
+            - insecure
+            - broker_down
+            - disk_full
+            - disk_low
+            - replica_lagging
+            - limit_near
+            - backup_failing
+            - backup_damaged
+            - backup_lagging
+            - erasure_overdue
+            - erasure_waiting
+            - backup_erasure_overdue
+            - no_topic
+            - losing_events
+            - filter_failing
+            - suspended
+            - endpoint_down
+            - stalled
+            - unreadable
+            - failing
+            - no_workers
+            - blocked
+            - throttled
+            - dead_letters
+            - rejecting_requests
+            - group_lagging
+            - open_transaction
+            - group_without_consumers
+            - retrying
+            - paused
+        severity: {type: string, x-extensible-enum: [error, warning, info]}
+        resource:
+          type: object
+          required: [type, cluster, name]
+          properties:
+            type: {type: string, x-extensible-enum: [deployment, node, cluster, backup, topic, group, queue, webhook, incoming_webhook]}
+            cluster: {description: Null for the deployment and its nodes, type: [string, 'null']}
+            name: {description: 'The id of a node, the cluster name for a backup, and empty for the deployment', type: string}
+        summary: {description: A sentence that names the resource and says what is wrong, type: string}
+        since:
+          description: |
+            The recorded start, such as when a disk fell below its reserve, or when a failing queue last accepted a job. Null if the
+            server has no such record.
+          type: [string, 'null']
+          format: date-time
+        remedy: {description: What to do about it, type: string}
+        commands:
+          description: Command lines that show the cause and then cure it. None deletes anything.
+          type: array
+          items: {type: string}
+    DiskUsage:
+      description: A data directory. Sizes count every replica in it.
+      type: object
+      x-stability: experimental
+      required:
+        - node
+        - directory
+        - total_bytes
+        - free_bytes
+        - reserve_bytes
+        - event_bytes
+        - journal_bytes
+        - checkpoint_bytes
+        - other_bytes
+        - largest_topics
+      properties:
+        node: {type: integer}
+        directory: {type: string}
+        total_bytes: {description: The size of its disk, type: integer, format: int64}
+        free_bytes: {description: The free space of its disk, type: integer, format: int64}
+        reserve_bytes: {description: The free space below which new events are rejected, type: integer, format: int64}
+        event_bytes: {description: The local segments of all topics, type: integer, format: int64}
+        journal_bytes: {description: The Raft journals, type: integer, format: int64}
+        checkpoint_bytes: {description: The checkpoints, type: integer, format: int64}
+        other_bytes: {description: 'Catalogs, key indexes, caches, ballast and quarantined directories', type: integer, format: int64}
+        largest_topics:
+          description: The largest topics of the running brokers, in that order
+          type: array
+          maxItems: 20
+          items:
+            type: object
+            required: [cluster, name, size_bytes, can_delete_events]
+            properties:
+              cluster: {type: string}
+              name: {type: string}
+              size_bytes: {type: integer, format: int64}
+              can_delete_events: {description: 'False if the topic is internal, or is only compacted', type: boolean}
     Cluster:
       type: object
       required:
@@ -6770,6 +6945,10 @@ components:
         max_record_bytes: {type: integer}
         timestamp_type: {$ref: '#/components/schemas/TimestampType'}
         schema_validation: {$ref: '#/components/schemas/SchemaValidation'}
+        retention_note:
+          description: Why a partition is larger than `retention_bytes`. Absent if none is.
+          x-stability: experimental
+          type: string
         min_id_window_ms: {$ref: '#/components/schemas/MinIdWindow'}
         id_window_ms:
           description: |

@@ -7,6 +7,7 @@ import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -34,7 +35,11 @@ class DiskSpaceMonitorTest {
   void levelRecoversWithHysteresis() {
     Path directory = Path.of("/data/c1/broker-1");
     var monitor =
-        new DiskSpaceMonitor(disk, new DiskReserve(OptionalLong.of(800)), List.of(directory));
+        new DiskSpaceMonitor(
+            disk,
+            new DiskReserve(OptionalLong.of(800)),
+            List.of(directory),
+            InstantSource.system());
     List<Level> levels = new ArrayList<>();
 
     for (int usableBytes : List.of(800, 799, 801, 899, 900, 200, 199, 224, 225, 900)) {

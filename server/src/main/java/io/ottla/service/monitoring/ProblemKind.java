@@ -1,0 +1,161 @@
+package io.ottla.service.monitoring;
+
+/**
+ * The kinds of {@link HealthProblem}. Within one severity they are listed in this order, which puts
+ * causes before their effects. "Since" names the recorded time that is reported as the start; the
+ * other kinds have none.
+ */
+public enum ProblemKind {
+  /** Some resources could not be checked, so the list may lack problems. */
+  NOT_CHECKED(
+      Severity.WARNING,
+      "Resolve the problems of nodes and clusters first. If there are none, try again."),
+  NO_CONTROLLER(
+      Severity.ERROR,
+      "An election takes a few seconds. If two voters are down, start one of them, or recover the"
+          + " quorum if both are lost."),
+  NODE_NOT_READY(
+      Severity.ERROR,
+      "Send clients to other nodes if there are any, and look for the cause in this node's log."),
+  CLUSTER_OFFLINE(
+      Severity.ERROR,
+      "Repair or restore its directory and restart the server, or delete the cluster."),
+  CLUSTER_UNAVAILABLE(
+      Severity.ERROR,
+      "An election takes a few seconds. If this lasts, start the brokers that are not running."),
+  /** Since: a disk was first measured below its reserve. */
+  PUBLISHING_REJECTED(
+      Severity.ERROR, "Delete events or enlarge the disk. Publishing then resumes by itself."),
+  REPLICA_STALLED(
+      Severity.ERROR, "Its disk may be unresponsive. Check the disk, and then restart the node."),
+  NODE_UNREACHABLE(
+      Severity.WARNING,
+      "Check its machine and its peer port, and start it. Stop no other node meanwhile."),
+  NODE_DEGRADED(Severity.WARNING, "Look for details in this node's log."),
+  INSECURE(
+      Severity.WARNING, "Enable TLS and authentication, or listen only on the loopback address."),
+  BROKER_DOWN(Severity.WARNING, "Start it. Until then, the cluster tolerates fewer failures."),
+  /** Other brokers still accept events. Since: as for {@link #PUBLISHING_REJECTED}. */
+  DISK_FULL(Severity.WARNING, "Delete events or enlarge the disk."),
+  DISK_LOW(
+      Severity.WARNING,
+      "Delete events, shorten the retention of the largest topics, or enlarge the disk."),
+  REPLICA_LAGGING(
+      Severity.WARNING, "If it does not catch up, check the disk and the network of its node."),
+  LIMIT_NEAR(Severity.WARNING, "Raise the server's memory, or delete what is unused."),
+  /** Since: the newest restore point. */
+  BACKUP_FAILING(
+      Severity.ERROR,
+      "Read the error in the backup's status, and check the bucket and its credentials."),
+  BACKUP_DAMAGED(
+      Severity.ERROR,
+      "See which objects are affected in the backup's status, and find out what changed the"
+          + " bucket."),
+  /** Since: the newest restore point. */
+  BACKUP_LAGGING(Severity.WARNING, "Check the bandwidth to the bucket."),
+  /** Since: the deadline passed. */
+  ERASURE_OVERDUE(
+      Severity.WARNING,
+      "Erasure needs a leader, free disk space and intact batches, and then resumes by itself."
+          + " Resolve the cluster's other problems, and look for the cause in the server's log."),
+  /** Since: the erasure was requested. */
+  ERASURE_WAITING(
+      Severity.WARNING,
+      "Its status shows why each partition waits. It continues by itself once that is resolved."),
+  BACKUP_ERASURE_OVERDUE(
+      Severity.WARNING,
+      "The backup's status gives the cause. Delete the backup if it is no longer needed."),
+  NO_TOPIC(Severity.ERROR, "Restore or create a topic, or choose another."),
+  LOSING_EVENTS(
+      Severity.ERROR,
+      "Unfinished events expired or were dropped in the last hour. Check for deleted topics,"
+          + " retention, lost segments and cluster limits."),
+  FILTER_FAILING(
+      Severity.ERROR,
+      "The filter has failed on all recent events. Correct it, and then deliver the skipped"
+          + " events."),
+  SUSPENDED(
+      Severity.ERROR,
+      "A server is in safe mode. Delivery continues when it is restarted without that setting."),
+  /** Since: the last accepted event. */
+  ENDPOINT_DOWN(
+      Severity.ERROR,
+      "The endpoint is unavailable, so it is only probed from time to time. Repair it, send a test,"
+          + " and run the retrying events."),
+  STALLED(
+      Severity.ERROR,
+      "Waiting events fill the available memory, so later events are not delivered. Clear a blocked"
+          + " key, or cancel waiting events."),
+  UNREADABLE(
+      Severity.ERROR,
+      "The bucket has failed to supply offloaded events in the last minute. They are delivered once"
+          + " it is available again."),
+  /** Since: the last accepted event. */
+  FAILING(
+      Severity.ERROR,
+      "Events are being retried, and none has succeeded in the last five minutes. Fix the cause of"
+          + " their errors, and then run them."),
+  /** Since: the last request of a worker. */
+  NO_WORKERS(
+      Severity.WARNING,
+      "Jobs are ready, but no worker has asked for one in the last minute. Start a worker."),
+  BLOCKED(
+      Severity.WARNING,
+      "A failed or scheduled event holds up the later events of its partition. Run it now, or"
+          + " cancel it."),
+  THROTTLED(
+      Severity.WARNING,
+      "The endpoint asked for a delay with a Retry-After header. Wait, or send a test to resume"
+          + " delivery."),
+  DEAD_LETTERS(
+      Severity.WARNING,
+      "Fix the cause of their errors, and redrive all of them or those with one error. Discard the"
+          + " rest."),
+  /** Since: the last accepted request. */
+  REJECTING_REQUESTS(
+      Severity.WARNING,
+      "Its latest request was rejected within the last hour. Read the reason, and compare the"
+          + " secret with the provider's."),
+  /** Since: the timestamp of the oldest uncommitted event. */
+  GROUP_LAGGING(
+      Severity.WARNING,
+      "Check that its consumers make progress and commit. Add consumers if they are too slow, or"
+          + " skip an event that they cannot process."),
+  /** Since: the start of the transaction. */
+  OPEN_TRANSACTION(Severity.WARNING, "Wait for its producer or its timeout, or abort it."),
+  /** Since: the group last had a member or committed. */
+  GROUP_WITHOUT_CONSUMERS(
+      Severity.INFO, "Start a consumer, or delete the group if it is no longer used."),
+  RETRYING(
+      Severity.INFO,
+      "They are retried after their backoff. If their cause is fixed, you can run them now."),
+  PAUSED(
+      Severity.INFO,
+      "Events wait for as long as their topic retains them. Resume delivery before they expire.");
+
+  /** How urgent a problem is, the most urgent first. */
+  public enum Severity {
+    /** Requests fail, or events are not delivered or not protected. */
+    ERROR,
+    /** Work is delayed, or a failure has become more likely. */
+    WARNING,
+    /** The condition may be intended. */
+    INFO
+  }
+
+  private final Severity severity;
+  private final String remedy;
+
+  ProblemKind(Severity severity, String remedy) {
+    this.severity = severity;
+    this.remedy = remedy;
+  }
+
+  public Severity severity() {
+    return severity;
+  }
+
+  String remedy() {
+    return remedy;
+  }
+}

@@ -1,0 +1,167 @@
+package io.ottla.service.monitoring;
+
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.monitoring.HealthProblem.Resource;
+import io.ottla.service.monitoring.HealthProblem.ResourceType;
+import io.ottla.service.queue.QueueHealth;
+import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.webhook.WebhookState;
+import io.ottla.service.webhook.Webhooks;
+import io.ottla.state.queue.QueueActivity.LastSeen;
+import io.ottla.state.queue.QueueState.QueueCounts;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.ToLongFunction;
+
+/**
+ * Finds the problems of queues and webhooks: the condition that a {@link QueueHealth} or {@link
+ * WebhookState} names, and the dead letters and retries that it may hide. Stateless.
+ */
+final class QueueChecks {
+  private static final String RUN_RETRIES = "job run-now --state retrying";
+
+  private static final Set<ProblemKind> CAUSES_OF_RETRIES =
+      Set.of(ProblemKind.FAILING, ProblemKind.ENDPOINT_DOWN, ProblemKind.THROTTLED);
+
+  private QueueChecks() {}
+
+  /**
+   * Checks some queues of one cluster. Blocks for their leaders, which it queries in batches, and
+   * reads no events.
+   */
+  static List<HealthProblem> check(Cluster cluster, List<ServedQueue> queues, Webhooks webhooks) {
+    Map<UUID, WebhookState> states =
+        webhooks.states(queues.stream().filter(QueueChecks::isWebhook).toList());
+    List<HealthProblem> problems = new ArrayList<>();
+    // A new queue is ready within moments, whereas waiting for a missing leader delays the report.
+    boolean mayWait = cluster.reasonsNotReady().isEmpty();
+    boolean isComplete = true;
+    for (ServedQueue queue : ServedQueue.batched(queues)) {
+      ServiceResult<QueueCounts> counts = queue.counts();
+      if (counts instanceof ServiceResult.Rejected<?> && mayWait && isComplete) {
+        counts = queue.awaitReady().then(ServedQueue::counts);
+      }
+      WebhookState state = states.getOrDefault(queue.queue().id(), WebhookState.SENDING);
+      Optional<List<HealthProblem>> found =
+          counts.then(total -> check(queue, total, state)).toOptional();
+      if (found.isPresent()) {
+        problems.addAll(found.get());
+      } else if (queue.refresh().isPresent()) {
+        isComplete = false;
+      }
+    }
+    if (!isComplete) {
+      problems.add(HealthProblem.notChecked(cluster.name(), "queues or webhooks"));
+    }
+    return problems;
+  }
+
+  static Resource resourceOf(ServedQueue queue) {
+    ResourceType type = isWebhook(queue) ? ResourceType.WEBHOOK : ResourceType.QUEUE;
+    return Resource.of(type, queue.cluster().name(), queue.queue().name());
+  }
+
+  private static boolean isWebhook(ServedQueue queue) {
+    return queue.queue().webhook().isPresent();
+  }
+
+  private static ServiceResult<List<HealthProblem>> check(
+      ServedQueue queue, QueueCounts counts, WebhookState state) {
+    return QueueHealth.query(queue, counts)
+        .map(health -> withFailedJobs(queue, counts, conditionOf(queue, health, state)));
+  }
+
+  private static List<HealthProblem> withFailedJobs(
+      ServedQueue queue, QueueCounts counts, Optional<HealthProblem> condition) {
+    List<HealthProblem> problems = new ArrayList<>(condition.stream().toList());
+    if (counts.dead() > 0) {
+      problems.add(
+          problem(queue, ProblemKind.DEAD_LETTERS, "has dead letters")
+              .withCommandOnResource("job list --state dead --by-error")
+              .withCommandOnResource("job redrive --all"));
+    }
+    boolean explainsRetries =
+        condition.map(HealthProblem::kind).filter(CAUSES_OF_RETRIES::contains).isPresent();
+    if (counts.retrying() > 0 && !explainsRetries) {
+      problems.add(withRetryCommands(problem(queue, ProblemKind.RETRYING, "is retrying events")));
+    }
+    return problems;
+  }
+
+  private static Optional<HealthProblem> conditionOf(
+      ServedQueue queue, QueueHealth health, WebhookState state) {
+    if (!health.isLoss() && state == WebhookState.DOWN) {
+      return Optional.of(
+          problem(queue, ProblemKind.ENDPOINT_DOWN, "is down")
+              .withSince(lastSeen(queue, LastSeen::acceptMs))
+              .withCommandOnResource("webhook attempts")
+              .withCommandOnResource("webhook test")
+              .withCommandOnResource(RUN_RETRIES));
+    }
+    if (!health.isLoss() && state == WebhookState.THROTTLED) {
+      return Optional.of(described(queue, ProblemKind.THROTTLED, "is throttled"));
+    }
+    return Optional.ofNullable(
+        switch (health) {
+          case NO_TOPIC -> described(queue, ProblemKind.NO_TOPIC, "has no topic");
+          case LOSING_EVENTS -> described(queue, ProblemKind.LOSING_EVENTS, "is losing events");
+          case FILTER_FAILING ->
+              described(queue, ProblemKind.FILTER_FAILING, "has a failing filter");
+          case PAUSED ->
+              problem(queue, ProblemKind.PAUSED, "is paused")
+                  .withCommandOnResource(commandGroupOf(queue) + " alter --no-paused");
+          case SUSPENDED -> problem(queue, ProblemKind.SUSPENDED, "is suspended");
+          case NO_WORKERS ->
+              described(queue, ProblemKind.NO_WORKERS, "has no workers")
+                  .withSince(lastSeen(queue, LastSeen::workerMs));
+          case STALLED -> described(queue, ProblemKind.STALLED, "is stalled");
+          case UNREADABLE ->
+              described(queue, ProblemKind.UNREADABLE, "cannot read some of its events");
+          case FAILING ->
+              withRetryCommands(problem(queue, ProblemKind.FAILING, "is failing"))
+                  .withSince(lastSeen(queue, LastSeen::acceptMs));
+          case BLOCKED -> described(queue, ProblemKind.BLOCKED, "is blocked");
+          // An open transaction is a problem of its topic.
+          case DEAD_LETTERS, RETRYING, OPEN_TRANSACTION, OK -> null;
+        });
+  }
+
+  private static HealthProblem problem(ServedQueue queue, ProblemKind kind, String predicate) {
+    String summary =
+        "%s \"%s\" %s."
+            .formatted(isWebhook(queue) ? "Webhook" : "Queue", queue.queue().name(), predicate);
+    return HealthProblem.of(kind, resourceOf(queue), summary);
+  }
+
+  /** Returns a problem whose cause is shown by the description of its queue. */
+  private static HealthProblem described(ServedQueue queue, ProblemKind kind, String predicate) {
+    return problem(queue, kind, predicate)
+        .withCommandOnResource(commandGroupOf(queue) + " describe");
+  }
+
+  private static String commandGroupOf(ServedQueue queue) {
+    return isWebhook(queue) ? "webhook" : "queue";
+  }
+
+  private static HealthProblem withRetryCommands(HealthProblem problem) {
+    return problem
+        .withCommandOnResource("job list --state retrying --by-error")
+        .withCommandOnResource(RUN_RETRIES);
+  }
+
+  /** Returns the time of an activity, or empty if no leader has seen it since it started. */
+  private static Optional<Instant> lastSeen(ServedQueue queue, ToLongFunction<LastSeen> timeMs) {
+    return queue
+        .lastSeen()
+        .toOptional()
+        .map(timeMs::applyAsLong)
+        .filter(epochMs -> epochMs > 0)
+        .map(Instant::ofEpochMilli);
+  }
+}
