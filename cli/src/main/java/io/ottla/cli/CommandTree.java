@@ -4,6 +4,7 @@ import io.ottla.cli.backup.BackupCommands;
 import io.ottla.cli.backup.RestoreCommand;
 import io.ottla.cli.cluster.BrokerCommands;
 import io.ottla.cli.cluster.ClusterCommands;
+import io.ottla.cli.cluster.DiskCommands;
 import io.ottla.cli.cluster.LimitCommands;
 import io.ottla.cli.cluster.ProducerCommands;
 import io.ottla.cli.consume.ConsumeCommand;
@@ -54,6 +55,7 @@ final class CommandTree {
     COMMANDS.put("offset", OffsetCommands.class);
     COMMANDS.put("group", GroupCommands.class);
     COMMANDS.put("transaction", TransactionCommands.class);
+    COMMANDS.put("disk", DiskCommands.class);
     COMMANDS.put("limits", LimitCommands.class);
     COMMANDS.put("producer", ProducerCommands.class);
     COMMANDS.put("queue", QueueCommands.class);

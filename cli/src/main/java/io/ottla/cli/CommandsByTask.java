@@ -29,6 +29,7 @@ final class CommandsByTask implements IHelpSectionRenderer {
               "Advanced",
               List.of(
                   "transaction",
+                  "disk",
                   "limits",
                   "producer",
                   "certs",

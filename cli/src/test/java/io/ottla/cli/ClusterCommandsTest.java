@@ -180,6 +180,13 @@ class ClusterCommandsTest {
   private void stubReadiness(int status, String body) {
     shell.server.stub("GET /health/live", 200, "{\"status\":\"live\"}");
     shell.server.stub("GET /health/ready", status, body);
+    shell.server.stub(
+        "GET /problems",
+        200,
+        """
+        {"problems":[{"code":"dead_letters","severity":"warning","summary":"It is wrong.",\
+        "since":"2026-01-31T12:00:00Z","remedy":"Fix it.","commands":["ottla fix"]}],"total":2}\
+        """);
   }
 
   @Test
@@ -198,6 +205,11 @@ class ClusterCommandsTest {
             """
             not ready: c1: no "leader"
 
+            warning: It is wrong. Since 2026-01-31T12:00:00Z.
+              Fix it.
+              $ ottla fix
+            These are the 1 most urgent of 2 problems.
+
             CLUSTER  BROKER  STATE    LEADERS  TOPICS  WITHOUT LEADER
             c1            1  running        1       1               1
             c1            2  stopped        0
@@ -205,6 +217,7 @@ class ClusterCommandsTest {
     assertThat(json.exitCode()).isEqualTo(1);
     assertThat(json.out())
         .contains("\"ready\":false,\"reasons\":[\"c1: no \\\"leader\\\"\"]")
+        .contains("\"problems\":[{\"code\":\"dead_letters\"", "\"total_problems\":2")
         .endsWith("\"clusters\":[" + CLUSTER_WITH_TOPICS + "]}\n");
   }
 
@@ -216,7 +229,7 @@ class ClusterCommandsTest {
     Result result = shell.run("status");
 
     assertThat(result.exitCode()).isNotZero();
-    assertThat(result.out()).contains("not ready: isolated");
+    assertThat(result.out()).contains("not ready: isolated", "It is wrong.");
   }
 
   @Test
@@ -227,6 +240,6 @@ class ClusterCommandsTest {
     Result result = shell.run("status");
 
     assertThat(result.exitCode()).isZero();
-    assertThat(result.out()).contains("LIVE  READY", "yes   yes", "\nINSECURE: a\n");
+    assertThat(result.out()).contains("LIVE  READY", "yes   yes", "It is wrong.");
   }
 }

@@ -41,14 +41,14 @@ class GroupCommandsTest {
   void listsGroups() {
     String response =
         "{\"groups\":[{\"group\":\"g1\",\"cluster\":\"c1\",\"state\":\"empty\","
-            + "\"generation\":4,\"active_members\":0}]}";
-    shell.server.stub("GET /group", 200, response);
+            + "\"generation\":4,\"active_members\":0,\"lag\":12}]}";
+    shell.server.stub("GET /group?view=summary", 200, response);
 
     assertThat(shell.run("group", "list").out())
         .isEqualTo(
             """
-            GROUP  CLUSTER  STATE  MEMBERS  GENERATION
-            g1     c1       empty        0           4
+            GROUP  CLUSTER  STATE  MEMBERS  GENERATION  LAG
+            g1     c1       empty        0           4   12
             """);
     assertThat(shell.run("group", "list", "--json").out()).isEqualTo(response + "\n");
   }

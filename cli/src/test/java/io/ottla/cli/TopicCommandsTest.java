@@ -56,6 +56,10 @@ class TopicCommandsTest {
   void listHidesInternalTopicsByDefault() {
     shell.server.stub(
         "GET /topic?cluster=c1", 200, "{\"topics\":[" + INTERNAL_TOPIC + "," + Shell.TOPIC + "]}");
+    shell.server.stub(
+        "GET /topic?view=summary&cluster=c1",
+        200,
+        "{\"topics\":[{\"topic_id\":\"id2\",\"size_bytes\":1536,\"lag\":3}]}");
 
     Result table = shell.run("topic", "list", "--cluster", "c1");
     Result json = shell.run("topic", "list", "--cluster", "c1", "--json");
@@ -64,8 +68,8 @@ class TopicCommandsTest {
     assertThat(table.out())
         .isEqualTo(
             """
-            TOPIC  CLUSTER  PARTITIONS  EVENTS  RETENTION  CLEANUP  COMPRESSION
-            liked  c1                2       4  168 h      delete   lz4
+            TOPIC  CLUSTER  PARTITIONS  EVENTS  SIZE     GROUP LAG  RETENTION  CLEANUP  COMPRESSION
+            liked  c1                2       4  1.5 KiB          3  168 h      delete   lz4
             """);
     assertThat(json.out()).isEqualTo("{\"topics\":[" + Shell.TOPIC + "]}\n");
     assertThat(all.out()).isEqualTo("{\"topics\":[" + INTERNAL_TOPIC + "," + Shell.TOPIC + "]}\n");
@@ -210,6 +214,7 @@ class TopicCommandsTest {
 
   @Test
   void headerIsBoldOnlyOnTerminalWithoutNoColor() {
+    shell.server.stub("GET /topic?view=summary", 200, "{\"topics\":[]}");
     shell.server.stub("GET /topic", 200, "{\"topics\":[]}");
 
     assertThat(shell.runWithInput("1", "", "topic", "list").out()).startsWith("\u001B[1mTOPIC");

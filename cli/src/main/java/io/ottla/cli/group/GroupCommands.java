@@ -51,14 +51,15 @@ public final class GroupCommands {
     @Override
     protected void run(OttlaAdmin admin) {
       List<GroupListing> groups = admin.listGroups(cluster.name());
-      Table table = new Table("GROUP", "CLUSTER", "STATE", "MEMBERS", "GENERATION");
+      Table table = new Table("GROUP", "CLUSTER", "STATE", "MEMBERS", "GENERATION", "LAG");
       for (GroupListing group : groups) {
         table.addRow(
             group.group(),
             group.cluster(),
             group.state(),
             group.activeMembers(),
-            group.generation());
+            group.generation(),
+            group.lag());
       }
       if (names.isSet(json())) {
         groups.forEach(group -> console().printLine(group.group()));

@@ -95,7 +95,11 @@ public final class TopicCommands {
       if (names.isSet(json())) {
         topics.forEach(topic -> console().printLine(topic.name()));
       } else {
-        print(jsonList("topics", topics, TopicDescription::json), TopicTables.topics(topics));
+        print(
+            jsonList("topics", topics, TopicDescription::json),
+            () ->
+                TopicTables.withTotals(topics, admin.listTopicTotals(cluster.name()))
+                    .print(console()));
       }
     }
   }
@@ -142,7 +146,12 @@ public final class TopicCommands {
         throw CommandFailure.usage("specify at least one setting to change for topic " + name);
       }
       TopicDescription topic = admin.alterTopic(cluster.name(), name, force.addTo(changes));
-      print(topic.json(), TopicTables.topics(List.of(topic)));
+      print(topic.json(), () -> TopicTables.printWithNote(console(), topic));
+      if (options.retentionMs != null && options.retentionMs >= 0) {
+        console()
+            .printMessage(
+                "events are deleted a segment at a time, once its newest event has expired");
+      }
     }
   }
 

@@ -20,7 +20,7 @@ final class TopicSettingOptions {
       description =
           "Retention time, such as 7d, or unlimited. Default for a new topic: the cluster's"
               + " setting.")
-  private @Nullable Long retentionMs;
+  @Nullable Long retentionMs;
 
   @Option(
       names = "--retention-size",

@@ -2,13 +2,18 @@ package io.ottla.cli.topic;
 
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Retention;
+import io.ottla.cli.terminal.Sizes;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.PartitionDescription;
 import io.ottla.client.admin.PartitionDescription.Replica;
 import io.ottla.client.admin.TopicDescription;
+import io.ottla.client.admin.TopicTotals;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -26,12 +31,56 @@ final class TopicTables {
           topic.name(),
           topic.cluster(),
           topic.partitions(),
-          topic.partitionDetails().stream().mapToLong(p -> p.endOffset() - p.startOffset()).sum(),
+          countEvents(topic),
           Retention.format(topic.retentionMs(), topic.retentionBytes()),
           topic.cleanupPolicy(),
           topic.compression());
     }
     return table;
+  }
+
+  /** Like {@link #topics}, with the size of one replica, and the lag of the slowest group. */
+  static Table withTotals(List<TopicDescription> topics, List<TopicTotals> totals) {
+    Map<String, TopicTotals> byId = new HashMap<>();
+    totals.forEach(total -> byId.put(total.topicId(), total));
+    Table table =
+        new Table(
+            "TOPIC",
+            "CLUSTER",
+            "PARTITIONS",
+            "EVENTS",
+            "SIZE",
+            "GROUP LAG",
+            "RETENTION",
+            "CLEANUP",
+            "COMPRESSION");
+    for (TopicDescription topic : topics) {
+      Optional<TopicTotals> total = Optional.ofNullable(byId.get(topic.topicId()));
+      table.addRow(
+          topic.name(),
+          topic.cluster(),
+          topic.partitions(),
+          countEvents(topic),
+          total.map(TopicTotals::sizeBytes).map(Sizes::format).orElse(null),
+          total.map(TopicTotals::lag).orElse(null),
+          Retention.format(topic.retentionMs(), topic.retentionBytes()),
+          topic.cleanupPolicy(),
+          topic.compression());
+    }
+    return table;
+  }
+
+  private static long countEvents(TopicDescription topic) {
+    return topic.partitionDetails().stream().mapToLong(p -> p.endOffset() - p.startOffset()).sum();
+  }
+
+  /** Prints a topic, and why it exceeds its size limit if it does. */
+  static void printWithNote(Console console, TopicDescription topic) {
+    topics(List.of(topic)).print(console);
+    String note = topic.retentionNote();
+    if (note != null) {
+      console.printLine(note);
+    }
   }
 
   /** Formats a deduplication window. It is rounded down, so that no more is shown than holds. */
@@ -44,7 +93,7 @@ final class TopicTables {
   }
 
   static void printDetails(Console console, TopicDescription topic) {
-    topics(List.of(topic)).print(console);
+    printWithNote(console, topic);
     new Table("SEGMENT BYTES", "MAX RECORD BYTES", "TIMESTAMPS", "CREATED")
         .addRow(
             topic.segmentBytes(), topic.maxRecordBytes(), topic.timestampType(), topic.createdAt())

@@ -2,6 +2,7 @@ package io.ottla.client.admin;
 
 import io.ottla.client.Experimental;
 import io.ottla.client.wire.Fields;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An entry in a list of consumer groups. Immutable.
@@ -11,11 +12,18 @@ import io.ottla.client.wire.Fields;
  * @param state the state, such as {@code stable} or {@code empty}
  * @param generation the generation, which increases whenever the assignment changes
  * @param activeMembers the number of active members
+ * @param lag the number of uncommitted events in all its topics; null if a partition is unavailable
  * @param json the JSON returned by the server
  */
 @Experimental
 public record GroupListing(
-    String group, String cluster, String state, long generation, int activeMembers, String json) {
+    String group,
+    String cluster,
+    String state,
+    long generation,
+    int activeMembers,
+    @Nullable Long lag,
+    String json) {
 
   static GroupListing of(Fields fields) {
     return new GroupListing(
@@ -24,6 +32,7 @@ public record GroupListing(
         fields.text("state"),
         fields.number("generation"),
         fields.integer("active_members"),
+        fields.optionalNumber("lag"),
         fields.json());
   }
 }

@@ -267,6 +267,15 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * {@return the size and the lag of the topics of a cluster}
+   *
+   * @param cluster the cluster name; null for the topics of all clusters
+   */
+  public List<TopicTotals> listTopicTotals(@Nullable String cluster) {
+    return listSummaries(cluster, "topic", TopicTotals::of);
+  }
+
+  /**
    * {@return a description of the topic with its partitions and their replicas}
    *
    * @param cluster the cluster name; null to let the server choose
@@ -351,7 +360,7 @@ public final class OttlaAdmin implements AutoCloseable {
    * @param cluster the cluster name; null for the groups of all clusters
    */
   public List<GroupListing> listGroups(@Nullable String cluster) {
-    return listAll(cluster, "group", GroupListing::of);
+    return listSummaries(cluster, "group", GroupListing::of);
   }
 
   /**
@@ -417,6 +426,16 @@ public final class OttlaAdmin implements AutoCloseable {
    */
   public LimitsReport describeLimits(@Nullable String cluster) {
     return LimitsReport.of(send(Request.get("limits").query("cluster", cluster)));
+  }
+
+  /** {@return what needs attention, among the resources that the caller may describe} */
+  public ProblemList describeProblems() {
+    return ProblemList.of(send(Request.get("problems")));
+  }
+
+  /** {@return what takes the space in the data directories of all nodes} */
+  public DiskList describeDisks() {
+    return DiskList.of(send(Request.get("disks")));
   }
 
   /**
@@ -619,6 +638,12 @@ public final class OttlaAdmin implements AutoCloseable {
       @Nullable String cluster, String resource, Function<Fields, T> parser) {
     return new ClusterClient(transport, cluster)
         .listAll(() -> Request.get(resource), resource + "s", parser);
+  }
+
+  private <T> List<T> listSummaries(
+      @Nullable String cluster, String resource, Function<Fields, T> parser) {
+    return new ClusterClient(transport, cluster)
+        .listAll(() -> Request.get(resource).query("view", "summary"), resource + "s", parser);
   }
 
   private Fields send(Request request) {

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param partitions the number of partitions
  * @param retentionMs the retention time in milliseconds; -1 for unlimited
  * @param retentionBytes the retention size per partition; -1 for unlimited
+ * @param retentionNote why a partition is larger than {@code retentionBytes}; null if none is
  * @param segmentBytes the size at which a log segment is rolled
  * @param compression the compression codec
  * @param cleanupPolicy {@code delete}, {@code compact}, both, or {@code none}
@@ -42,6 +43,7 @@ public record TopicDescription(
     int partitions,
     long retentionMs,
     long retentionBytes,
+    @Nullable String retentionNote,
     long segmentBytes,
     String compression,
     String cleanupPolicy,
@@ -65,6 +67,7 @@ public record TopicDescription(
         fields.integer("partitions"),
         fields.number("retention_ms"),
         fields.number("retention_bytes"),
+        fields.optionalText("retention_note"),
         fields.number("segment_bytes"),
         fields.text("compression"),
         fields.text("cleanup_policy"),

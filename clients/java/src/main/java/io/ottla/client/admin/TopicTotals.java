@@ -1,0 +1,20 @@
+package io.ottla.client.admin;
+
+import io.ottla.client.Experimental;
+import io.ottla.client.wire.Fields;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The size and the lag of a topic. Immutable.
+ *
+ * @param topicId the topic id
+ * @param sizeBytes the size of one replica of each partition; null if a partition is unavailable
+ * @param lag the lag of its slowest consumer group, in events; null if it has no group
+ */
+@Experimental
+public record TopicTotals(String topicId, @Nullable Long sizeBytes, @Nullable Long lag) {
+  static TopicTotals of(Fields fields) {
+    return new TopicTotals(
+        fields.text("topic_id"), fields.optionalNumber("size_bytes"), fields.optionalNumber("lag"));
+  }
+}
