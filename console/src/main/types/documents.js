@@ -54,7 +54,7 @@ var FeaturesDocument;
 
 /**
  * @typedef {{id: number, url: string, state: string, controller: boolean, self: boolean, voter: boolean, voter_in_sync: boolean, draining: boolean, zone: string,
- *   brokers: !Array<{size_bytes: number}>, unused: ?{detail: string, command: ?string}}}
+ *   brokers: !Array<{size_bytes: number}>, unused: ?{detail: string, commands: !Array<string>}}}
  */
 var NodeDocument;
 
@@ -301,3 +301,18 @@ var ErasureList;
 
 /** @typedef {{key: (string|undefined), key_base64: (string|undefined)}} */
 var StoredKey;
+
+/**
+ * @typedef {{code: string, severity: string, resource: {type: string, cluster: ?string, name: string}, summary: string, since: ?string,
+ *   remedy: string, command: ?string}}
+ */
+var HealthProblem;
+
+/**
+ * @typedef {{node: number, directory: string, total_bytes: number, free_bytes: number, reserve_bytes: number, event_bytes: number,
+ *   journal_bytes: number, checkpoint_bytes: number, other_bytes: number, largest_topics: !Array<?>}}
+ */
+var DiskUsage;
+
+/** @typedef {{disks: !Array<!DiskUsage>, unavailable_nodes: !Array<number>}} */
+var DiskList;

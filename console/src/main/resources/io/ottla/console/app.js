@@ -4,6 +4,7 @@ import { Access } from './access.js';
 import { isSignedIn, onUnauthorized, signIn, urlOf } from './api.js';
 import { Backups } from './backups.js';
 import { Cluster, Clusters } from './cluster.js';
+import { Disks } from './disks.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
 import { IncomingWebhook } from './incoming-webhooks.js';
@@ -40,6 +41,8 @@ function viewOf([section = '', ...names]) {
       return h(Overview, { key });
     case 'cluster':
       return names[0] ? h(Cluster, { key, name: names[0] }) : h(Clusters, { key });
+    case 'disks':
+      return h(Disks, { key });
     case 'topics':
       return h(Topics, { key });
     case 'topic':
@@ -143,7 +146,7 @@ function ErrorBoundary({ children }) {
 
 /** Returns whether a route belongs to a navigation section, such as `topic` to `topics`. */
 function isInSection([first = ''], section) {
-  const parent = first === 'incoming' ? 'webhooks' : `${first}s`;
+  const parent = { incoming: 'webhooks', disks: 'cluster' }[first] ?? `${first}s`;
   return first === section || parent === section;
 }
 

@@ -6,6 +6,7 @@ import { age, bytes, capitalize, msSince, number, parseTime, pluralize, timeToSe
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
+import { Problems } from './problems.js';
 import { Rows } from './table.js';
 import { Badge, HealthStatus, Loaded, Notice, RelativeTime, Section, Stats, View } from './ui.js';
 
@@ -13,9 +14,6 @@ import { Badge, HealthStatus, Loaded, Notice, RelativeTime, Section, Stats, View
 const LISTING_INTERVAL_MS = 15_000;
 
 const RESTORE_POLL_INTERVAL_MS = 500;
-
-/** The backup lag above which a warning is shown. Matches the Prometheus alert rule. */
-export const MAX_BACKUP_LAG_MS = 300_000;
 
 /** The tone and the description of each state. */
 const STATES = {
@@ -47,6 +45,7 @@ export function Backups() {
   return h(
     View,
     { title: 'Backups' },
+    h(Problems, { type: 'backup' }),
     commands.output,
     empty ? h('p', { class: 'empty' }, empty) : h(Loaded, { live }, (listing) => h(Listing, { listing, commands })),
   );
@@ -139,9 +138,6 @@ function Backup({ backup, deletedTopics, commands }) {
 function healthOf(backup) {
   if (backup.state === 'active' && (backup.error || backup.damage?.length > 0)) {
     return ['error', 'The backup needs attention.'];
-  }
-  if (backup.state === 'active' && backup.lag_ms > MAX_BACKUP_LAG_MS) {
-    return ['warning', `The backup is ${age(backup.lag_ms)} behind.`];
   }
   return STATES[backup.state] ?? ['warning', `The backup is ${backup.state}.`];
 }

@@ -1,18 +1,17 @@
 /** The cluster view: brokers, partition leadership and traffic. */
 
-import { Alerts } from './alerts.js';
 import { get, getAll, pathOf, sendJson } from './api.js';
-import { MAX_BACKUP_LAG_MS } from './backups.js';
 import { DeleteSection } from './delete.js';
 import { number, retention } from './format.js';
 import { Limits } from './limits.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
+import { Problems } from './problems.js';
 import { QuarantinedDirectories } from './quarantine.js';
 import { link, navigate } from './route.js';
 import { Traffic } from './traffic.js';
-import { Badge, Dialog, ErrorNotice, Loaded, Notice, PropertyList, Section, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Loaded, PropertyList, Section, View } from './ui.js';
 
 /** Above this topic count, the broker cards omit their topic lists, which would be too long to read. */
 const MAX_TOPICS = 200;
@@ -74,9 +73,11 @@ export function Cluster({ name }) {
         h('a', { href: link(['topics'], { cluster: name }) }, 'Topics'),
         '·',
         h('a', { href: link(['groups'], { cluster: name }) }, 'Groups'),
+        '·',
+        h('a', { href: link(['disks']) }, 'Disks'),
       ],
     },
-    h(Alerts, { cluster: name, brokers: live.value?.brokers }),
+    h(Problems, { cluster: name, version: live.value?.brokers.map((broker) => broker.state).join(), healthyText: 'All topics are available.' }),
     h(Loaded, { live }, (cluster) => [
       h(Durability, { cluster }),
       h(Brokers, { cluster, reload: live.reload }),
@@ -88,36 +89,9 @@ export function Cluster({ name }) {
   );
 }
 
-/** Shows the server's description of the failures that a cluster survives, and warns if its backup needs attention. */
+/** Shows the server's description of the failures that a cluster survives. */
 export function Durability({ cluster }) {
-  const problem = cluster.backup && backupProblem(cluster.backup);
-  return [
-    problem &&
-      h(
-        Notice,
-        { tone: 'warning' },
-        `The backup of cluster ${cluster.name} ${problem}. For details, open the `,
-        h('a', { href: link(['backups']) }, 'Backups page'),
-        '.',
-      ),
-    h('p', { class: 'hint' }, h('a', { href: link(['cluster', cluster.name]) }, `Cluster ${cluster.name}`), ` ${cluster.durability}.`),
-  ];
-}
-
-function backupProblem(backup) {
-  if (backup.state === 'failing' || backup.state === 'fenced') {
-    return `is ${backup.state}`;
-  }
-  if (backup.state === 'unknown') {
-    return 'is in an unknown state';
-  }
-  if (backup.damaged_objects > 0) {
-    return 'has missing or corrupt objects';
-  }
-  if (backup.lag_ms > MAX_BACKUP_LAG_MS) {
-    return `is ${number(Math.floor(backup.lag_ms / 60_000))} minutes behind`;
-  }
-  return backup.has_error ? 'has an error' : null;
+  return h('p', { class: 'hint' }, h('a', { href: link(['cluster', cluster.name]) }, `Cluster ${cluster.name}`), ` ${cluster.durability}.`);
 }
 
 /** All brokers side by side, each with the same topics in the same order. */

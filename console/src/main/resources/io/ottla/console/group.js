@@ -7,6 +7,7 @@ import { groupStatus } from './groups.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
+import { Problems } from './problems.js';
 import { ResetDialog } from './reset.js';
 import { link, navigate } from './route.js';
 import { Rows, Table } from './table.js';
@@ -31,6 +32,7 @@ export function Group({ cluster, name }) {
       actions: canOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setResetting(true) }, 'Reset offsets'),
     },
     h(Loaded, { live }, (group) => [
+      h(Problems, { cluster, type: 'group', name }),
       h(Summary, { group }),
       h(LagHistory, { cluster, group: name }),
       h(Section, { title: 'Members' }, h(Members, { group })),

@@ -3,13 +3,14 @@
 import { get, getAll, pathOf, sendJson, urlOf } from './api.js';
 import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
-import { duration, labelOf, msSince, number, pluralize, timeToSecond } from './format.js';
+import { duration, labelOf, msSince, number, timeToSecond } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
+import { Problems } from './problems.js';
 import { link, navigate } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
-import { Badge, CopyButton, HealthStatus, Loaded, PropertyCard, RelativeTime, Section, Stats, View } from './ui.js';
+import { Badge, CopyButton, Loaded, PropertyCard, RelativeTime, Section, Stats, View } from './ui.js';
 
 const RESOURCE = 'incoming-webhook';
 
@@ -53,23 +54,6 @@ function statusOf(webhook) {
 
 function useIncomingWebhooks(intervalMs) {
   return useLive(async (signal) => (await getAll(pathOf(RESOURCE), 'incoming_webhooks', {}, signal)).incoming_webhooks, [], intervalMs);
-}
-
-/** Reports the incoming webhooks whose topic is missing, or whose latest request was rejected. */
-export function IncomingHealth() {
-  const count = useIncomingWebhooks(10_000).value?.filter((webhook) => !webhook.topic_exists || isRejecting(webhook)).length;
-  return (
-    count > 0 &&
-    h(
-      HealthStatus,
-      { tone: 'warning' },
-      h(
-        'a',
-        { href: link(['webhooks', 'incoming']) },
-        `${pluralize(count, 'incoming webhook')} ${count === 1 ? 'is' : 'are'} rejecting requests.`,
-      ),
-    )
-  );
 }
 
 function signatureFields(webhook) {
@@ -199,6 +183,7 @@ export function IncomingWebhook({ cluster, name }) {
     },
     commands.output,
     h(Loaded, { live }, () => [
+      h(Problems, { cluster, type: 'incoming_webhook', name, version: statusOf(webhook).text }),
       h(Stats, {
         stats: [
           ['Accepted', number(webhook.accepted)],

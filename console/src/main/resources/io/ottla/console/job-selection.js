@@ -12,7 +12,7 @@ import { Loaded, Section } from './ui.js';
 const CONDITIONS = [
   { name: 'error', label: 'Last error contains' },
   { name: 'key', label: 'Key' },
-  { name: 'filter', label: 'Filter' },
+  { name: 'filter', label: 'Filter', input: { hint: 'An expression, such as value.total > 100.' } },
 ];
 
 const MAX_SHOWN_ERRORS = 20;
@@ -61,6 +61,14 @@ export function hasConditions(selector) {
   return CONDITIONS.some(({ name }) => name in selector);
 }
 
+function describeConditions(selector) {
+  return CONDITIONS.filter(({ name }) => name in selector).map(({ name, label }) => [
+    `${label}: `,
+    h('code', { dir: 'auto' }, selector[name]),
+    '. ',
+  ]);
+}
+
 /** Sends a change, or its dry run, until it has covered all selected jobs. Returns the totals. */
 async function changeAll(queue, action, selector, dry_run) {
   const totals = { count: 0, skipped: 0 };
@@ -84,7 +92,7 @@ async function changeCommand(queue, action, selector, scope) {
   }
   return {
     title: `${action.label} ${scope} ${noun}s`,
-    text: `${pluralize(count, noun)} ${action.effect}`,
+    text: [`${pluralize(count, noun)} ${action.effect} `, describeConditions(selector)],
     submitLabel: action.submitLabel,
     kind: action.kind,
     perform: async () => {
@@ -102,6 +110,7 @@ export function selectionButtons(commands, queue, selector) {
   return [
     commands.button('Select', {
       title: 'Select jobs',
+      text: 'The list and its buttons then cover only the jobs that meet all these conditions.',
       submitLabel: 'Apply',
       fields: CONDITIONS,
       values: selector,
@@ -122,11 +131,7 @@ export function Conditions({ selector }) {
     h(
       'p',
       { class: 'hint' },
-      CONDITIONS.filter(({ name }) => name in selector).map(({ name, label }) => [
-        `${label}: `,
-        h('code', { dir: 'auto' }, selector[name]),
-        '. ',
-      ]),
+      describeConditions(selector),
       h('button', { type: 'button', class: 'plain link', onClick: clear }, 'Show all'),
     )
   );

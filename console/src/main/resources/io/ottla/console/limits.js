@@ -5,10 +5,7 @@ import { bytes, number } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
 import { Rows } from './table.js';
-import { Notice, Section } from './ui.js';
-
-/** The threshold of the alert OttlaStateNearLimit. */
-const WARNING_FRACTION = 0.75;
+import { Section } from './ui.js';
 
 /** A limit is listed once this much of it is used. */
 const LISTED_FRACTION = 0.5;
@@ -44,20 +41,16 @@ function fullestByKind(limits) {
   return [...fullest.values()];
 }
 
-/** Shows the limits that a cluster has half used, with a warning for each one that it has nearly reached. Usually there are none. */
+/** Shows the limits that a cluster has half used. Usually there are none. */
 export function Limits({ cluster }) {
   const live = useLive((signal) => get('/limits', { cluster }, signal), [cluster], 30_000);
   const rows = fullestByKind(live.value?.limits ?? []).filter(({ usage }) => usage.used >= LISTED_FRACTION * usage.limit);
-  const nearLimit = rows.filter(({ evicts, usage }) => !evicts && usage.used > WARNING_FRACTION * usage.limit);
   const isIncomplete = Boolean(live.problem) || live.value?.unavailable_raft_groups.length > 0;
   return (
     (rows.length > 0 || isIncomplete) &&
     h(
       Section,
       { title: 'Limits' },
-      nearLimit.map(({ kind, remedy }) =>
-        h(Notice, { tone: 'warning', key: kind }, `The limit on ${nameOf(kind)} is nearly reached: ${remedy}.`),
-      ),
       h(
         'p',
         { class: 'hint' },

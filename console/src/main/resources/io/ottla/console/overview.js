@@ -1,31 +1,28 @@
 /** The landing page: health, throughput, consumer lag and backlogs. */
 
-import { Alerts, fetchDisks } from './alerts.js';
 import { get, getAll, pathOf, sendJson } from './api.js';
 import { ClusterCards, Durability } from './cluster.js';
+import { DiskSummary } from './disks.js';
 import { Features } from './features.js';
 import { bytes, number, pluralize, rate } from './format.js';
-import { byUrgency, GROUP_COLUMNS, groupStatus } from './groups.js';
-import { IncomingHealth } from './incoming-webhooks.js';
+import { byUrgency, GROUP_COLUMNS } from './groups.js';
 import { useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
+import { Problems } from './problems.js';
 import { QuarantinedDirectories } from './quarantine.js';
-import { backlogOf, QueueHealth, useQueueHealth, withQueueLag } from './queue-health.js';
+import { backlogOf, useQueueHealth, withQueueLag } from './queue-health.js';
 import { QUEUE_COLUMNS } from './queues.js';
 import { QuorumStatus } from './quorum.js';
 import { link, navigate } from './route.js';
 import { Rows } from './table.js';
 import { CreateTopic, TOPIC_COLUMNS } from './topics.js';
 import { TotalTraffic } from './traffic.js';
-import { Badge, Dialog, ErrorNotice, Field, Form, HealthStatus, LimitField, Loaded, Notice, PropertyCard, Section, Stats, useFields, View } from './ui.js';
+import { Badge, Dialog, ErrorNotice, Field, Form, LimitField, Loaded, Notice, Section, Stats, useFields, View } from './ui.js';
 import { WebhookConditions } from './webhooks.js';
 
 /** The maximum number of groups, of topics and of queues listed. */
 const MAX_ROWS = 6;
-
-/** A group without consumers for a day is considered abandoned and is no longer reported. Matches the Prometheus alert rule. */
-const ABANDONED_MS = 86_400_000;
 
 /** Each section loads independently, so a cluster without a leader still shows its brokers, and a deployment without a controller its nodes. */
 export function Overview() {
@@ -44,23 +41,9 @@ export function Overview() {
   return h(
     View,
     { title: 'Overview', actions: create('topic', 'main') },
-    h(
-      'div',
-      { class: 'health-summary' },
-      h(Alerts, { isEmpty: topics.value?.length === 0, brokers: live.value?.clusters.flatMap((cluster) => cluster.brokers) }),
-      h(QueueHealth, { live: queueHealth }),
-      h(IncomingHealth),
-      h(GroupHealth, { groups: groups.value ?? [] }),
-    ),
+    h(Problems, { healthyText: topics.value?.length === 0 ? 'The server is ready.' : 'All topics are available.' }),
     hasSeveralNodes && h(QuorumStatus, { nodes: deployment.value.nodes, onRecovered: deployment.reload }),
-    h(Loaded, { live }, ({ clusters, offline = [] }) => [
-      offline.map((cluster) =>
-        h(
-          Notice,
-          { tone: 'error', key: cluster.log_directory },
-          `The cluster ${cluster.name ?? `in ${cluster.log_directory}`} is offline (${cluster.state}). ${cluster.reason ?? ''}`,
-        ),
-      ),
+    h(Loaded, { live }, ({ clusters }) => [
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
       clusters.length > 0 &&
         h(Loaded, { live: topics }, (all) =>
@@ -70,29 +53,10 @@ export function Overview() {
     ]),
     !live.problem && h(ErrorNotice, { problem: deployment.problem, retry: deployment.reload }),
     hasSeveralNodes && h(Nodes, deployment.value),
-    live.value && [h(Disks, { clusters: live.value.clusters.map((cluster) => cluster.name) }), h(Features)],
+    live.value && [h(DiskSummary), h(Quarantined, { clusters: live.value.clusters.map((cluster) => cluster.name) }), h(Features)],
     dialog === 'topic' && h(CreateTopic, { cluster: '', onClose: () => setDialog('') }),
     dialog === 'cluster' && h(CreateCluster, { onClose: () => setDialog('') }),
   );
-}
-
-function GroupHealth({ groups }) {
-  const behind = groups.filter((group) => groupStatus(group).tone === 'warning');
-  const stopped = groups.filter((group) => group.active_members === 0 && group.lag > 0 && group.idle_ms < ABANDONED_MS);
-  return [
-    behind.length > 0 &&
-      h(
-        HealthStatus,
-        { tone: 'warning' },
-        behind.length === 1 ? `Consumer group "${behind[0].group}" is lagging.` : `${number(behind.length)} consumer groups are lagging.`,
-      ),
-    stopped.length > 0 &&
-      h(
-        HealthStatus,
-        { tone: 'idle' },
-        `${pluralize(stopped.length, 'consumer group')} ${stopped.length === 1 ? 'has' : 'have'} lag and no consumers.`,
-      ),
-  ];
 }
 
 function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0, backlog: 0 } }) {
@@ -120,7 +84,7 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
           'events',
         ],
         ...(queues.length + webhooks.total > 0 ? [['Delivery backlog', number(backlog), 'events']] : []),
-        ['Stored', bytes(sum(topics, 'size_bytes'))],
+        ['Stored', bytes(sum(topics, 'size_bytes')), 'per replica'],
       ],
     }),
     h(TotalTraffic, { clusters: clusters.map((cluster) => cluster.name) }),
@@ -225,33 +189,14 @@ function Nodes({ nodes, moves, waiting }) {
   );
 }
 
-/** Shows the serving node's free disk space, if the user can read metrics, and the quarantined directories. */
-function Disks({ clusters }) {
+/** Shows the quarantined directories of all clusters. */
+function Quarantined({ clusters }) {
   const live = useLive(
-    async (signal) => {
-      const [disks, ...summaries] = await Promise.all([
-        fetchDisks(signal),
-        ...clusters.map((name) => get(pathOf('cluster', name), { view: 'summary' }, signal)),
-      ]);
-      return { disks, quarantined: summaries.flatMap((cluster) => cluster.quarantined) };
-    },
+    (signal) => Promise.all(clusters.map((name) => get(pathOf('cluster', name), { view: 'summary' }, signal))),
     [clusters.join('\n')],
     30_000,
   );
-  return h(Loaded, { live }, ({ disks, quarantined }) => [
-    disks.length > 0 &&
-      h(
-        Section,
-        { title: 'Disks' },
-        h(PropertyCard, {
-          items: disks.map(({ directory, freeBytes, reserveBytes }) => [
-            h('code', null, directory),
-            `${bytes(freeBytes)} free. Ottla rejects new events when less than ${bytes(reserveBytes)} is free.`,
-          ]),
-        }),
-      ),
-    h(QuarantinedDirectories, { directories: quarantined }),
-  ]);
+  return h(Loaded, { live }, (summaries) => h(QuarantinedDirectories, { directories: summaries.flatMap((cluster) => cluster.quarantined) }));
 }
 
 function CreateCluster({ onClose }) {

@@ -10,12 +10,13 @@ import { Jobs } from './jobs.js';
 import { useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
 import { h, useEffect, useRef } from './preact.js';
+import { Problems } from './problems.js';
 import { backlogOf, conditionOf } from './queue-health.js';
 import { editCommand, pauseButton, QueueSettings, resourceOf, sourceProperties } from './queue-settings.js';
 import { link, useRoute } from './route.js';
 import { Rows } from './table.js';
 import { QueueThroughput } from './traffic.js';
-import { Badge, Loaded, Notice, PropertyCard, RelativeTime, Section, Stats, Tabs, View } from './ui.js';
+import { Badge, Loaded, PropertyCard, RelativeTime, Section, Stats, Tabs, View } from './ui.js';
 
 /** The states whose tab a queue opens on if it has such jobs, in order of preference. */
 const FIRST_TABS = ['dead', 'retrying'];
@@ -69,9 +70,8 @@ function summaryOf(queue) {
   };
 }
 
-/** Explains the condition of a queue, and shows its statistics, any lost events, its main properties and its throughput. */
+/** Shows the problem of a queue, its statistics, any lost events, its main properties and its throughput. */
 export function QueueSummary({ queue, stats, properties }) {
-  const { tone, explanation } = conditionOf(queue);
   const losses = [
     ['Expired', queue.expired],
     ['Dropped', queue.dropped],
@@ -79,7 +79,9 @@ export function QueueSummary({ queue, stats, properties }) {
     ['Filter errors', queue.filter_errors],
   ].filter(([, count]) => count > 0);
   return [
-    explanation && h(Notice, { tone }, explanation),
+    h(Problems, { cluster: queue.cluster, type: resourceOf(queue), name: queue.name, version: conditionOf(queue).name }),
+    conditionOf(queue).name === 'open_transaction' &&
+      h('p', { class: 'hint' }, 'Jobs wait for a Kafka transaction to end. They count as blocked, and are listed once it has ended.'),
     queue.last_filter_error && h(FilterError, { error: queue.last_filter_error }),
     h(Stats, { stats: [...stats, ...losses.map(([name, count]) => [name, number(count)])] }),
     h(
@@ -118,8 +120,8 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
       { class: 'tab-content' },
       children,
       (tab === 'blocked' || queue.stalled) && h(BlockedKeys, { queue, onChange }),
-      state && h(Jobs, { key: tab, queue, state, onChange }),
       tab === 'dead' && queue.dead > 0 && h(DeadLettersByError, { queue }),
+      state && h(Jobs, { key: tab, queue, state, onChange }),
       tab === 'retrying' && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
       tab === 'settings' && h(QueueSettings, { queue, onChange }),
     ),

@@ -6,7 +6,7 @@ import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Dialog, Field, Form, Loaded, Notice, PropertyList } from './ui.js';
 
-/** Reports a missing controller, and offers the recovery. The dialog stays open when a controller appears, to show the result. */
+/** Offers the recovery while there is no controller. The dialog stays open when a controller appears, to show the result. */
 export function QuorumStatus({ nodes, onRecovered }) {
   const [isOpen, setOpen] = useState(false);
   const hasController = nodes.some((node) => node.controller && node.state === 'up');
@@ -14,8 +14,8 @@ export function QuorumStatus({ nodes, onRecovered }) {
     !hasController &&
       h(
         Notice,
-        { tone: 'error' },
-        'There is no controller, so administration is unavailable. An election takes a few seconds. If two voters are down, start one of them, or recover the quorum if both are lost.',
+        { tone: 'idle' },
+        'If two voters are lost for good, an operator can recover the controller quorum.',
         canOperate() && h('button', { type: 'button', onClick: () => setOpen(true) }, 'Plan a recovery'),
       ),
     isOpen && h(RecoverQuorum, { onRecovered, onClose: () => setOpen(false) }),

@@ -1,13 +1,16 @@
 /** The topic view. */
 
 import { get, pathOf, sendJson } from './api.js';
+import { useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
+import { deleteEventsCommand } from './disks.js';
 import { Erasures } from './erasures.js';
 import { Events } from './events.js';
 import { bytes, duration, number, pluralize, retention, time } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
+import { Problems } from './problems.js';
 import { Produce } from './produce.js';
 import { Readers } from './readers.js';
 import { link, navigate } from './route.js';
@@ -15,7 +18,7 @@ import { TopicSchema } from './schemas.js';
 import { Table } from './table.js';
 import { Traffic } from './traffic.js';
 import { OpenTransactions } from './transactions.js';
-import { Field, Form, LimitField, Loaded, PropertyCard, Section, Tabs, View } from './ui.js';
+import { Field, Form, LimitField, Loaded, Notice, PropertyCard, Section, Tabs, View } from './ui.js';
 
 const TABS = [
   ['', 'Events'],
@@ -35,6 +38,7 @@ export function Topic({ cluster, name, tab = '' }) {
       title: name,
       actions: [tab === '' && h(StorageSummary, { cluster, name }), h('a', { href: link(['cluster', cluster]) }, `Cluster ${cluster}`)],
     },
+    h(Problems, { cluster, type: 'topic', name }),
     h(OpenTransactions, { cluster, topic: name }),
     h(Tabs, {
       label: `Topic ${name}`,
@@ -131,13 +135,22 @@ function Partitions({ cluster, name }) {
 
 function Settings({ cluster, name }) {
   const live = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [cluster, name], NO_POLLING);
+  const commands = useCommands(live.reload);
+  const deleteButton = (topic) =>
+    topic.cleanup_policy !== 'compact' && commands.button('Delete events', deleteEventsCommand(cluster, name), { class: 'plain link' });
   return h(Loaded, { live }, (topic) => [
+    commands.output,
+    topic.retention_note && h(Notice, { tone: 'warning' }, topic.retention_note),
     h(
       'div',
       { class: 'columns' },
       !topic.internal &&
         canOperate() &&
-        h(Section, { title: 'Storage' }, h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, reload: live.reload }))),
+        h(
+          Section,
+          { title: 'Storage', actions: deleteButton(topic) },
+          h('div', { class: 'card' }, h(SettingsForm, { cluster, topic, reload: live.reload })),
+        ),
       h(Section, { title: 'Details' }, h(PropertyCard, { items: propertiesOf(topic) })),
     ),
     !topic.internal && canOperate() && h(DeleteTopic, { cluster, topic }),
@@ -215,6 +228,7 @@ function SettingsForm({ cluster, topic, reload }) {
       unlimited: 'No time limit',
       step: 'any',
       required: true,
+      hint: 'Events are deleted a segment at a time, once its newest event is this old.',
       value: fields.retention_hours,
       onInput: set('retention_hours'),
     }),

@@ -77,6 +77,7 @@ const ICONS = {
   warning: 'M12 6v7M12 18v.1',
   error: 'M7 7l10 10M17 7L7 17',
   idle: 'M9 7v10M15 7v10',
+  info: 'M12 6v.1M12 11v7',
 };
 
 /** A decorative icon. */

@@ -10,7 +10,7 @@ import { h, useState } from './preact.js';
 import { backlogOf, conditionOf } from './queue-health.js';
 import { alter, editCommand, pauseButton, SECRET_FIELD, sourceProperties } from './queue-settings.js';
 import { QueueSummary, QueueTabs } from './queue.js';
-import { Badge, CopyButton, Loaded, Notice, View } from './ui.js';
+import { Badge, CopyButton, Loaded, View } from './ui.js';
 
 /** A webhook with its endpoint, attempts, unfinished events and settings. */
 export function Webhook({ cluster, name, tab = '' }) {
@@ -33,7 +33,7 @@ export function Webhook({ cluster, name, tab = '' }) {
     h(Loaded, { live }, () => [
       conditionOf(webhook).name === 'ok' &&
         webhook.last_attempt?.succeeded === false &&
-        h(Notice, { tone: 'warning' }, 'No events are being retried, but the latest attempt failed.'),
+        h('p', { class: 'hint' }, 'No events are being retried, but the latest attempt failed.'),
       h(QueueSummary, { queue: webhook, ...summaryOf(webhook, commands) }),
       h(
         QueueTabs,

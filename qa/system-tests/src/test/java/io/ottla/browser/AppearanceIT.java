@@ -42,6 +42,7 @@ class AppearanceIT {
               Map.entry("", "rejects new events"),
               Map.entry("cluster", "follows"),
               Map.entry("cluster/c1", "Events per second"),
+              Map.entry("disks", "Journals"),
               Map.entry("topics", "quakes"),
               Map.entry("topic/c1/quakes", "Older events"),
               Map.entry("topic/c1/quakes?tail=true", "Waiting for new events."),
@@ -69,6 +70,8 @@ class AppearanceIT {
               Map.entry("access/producers", "web-1"),
               Map.entry("access/audit", "cluster.create"),
               Map.entry("nowhere", "This page does not exist.")));
+
+  private static final String NO_PROBLEMS = "{\"problems\":[],\"total\":0}";
 
   /** A script that simulates a change of page visibility. */
   private static final String SET_HIDDEN_SCRIPT =
@@ -254,18 +257,20 @@ class AppearanceIT {
     checkStubbedView("**/topic?*", route -> {}, "loading", "topics", "Loading…");
     checkStubbedView(
         "**/topic?*", jsonResponse(200, "{\"topics\":[]}"), "no-topics", "topics", "No topics");
+    page.route("**/problems", jsonResponse(200, NO_PROBLEMS));
     checkStubbedView(
         "**/topic?*",
         jsonResponse(200, "{\"topics\":[]}"),
         "empty-server",
         "",
         "The server is ready.");
+    page.unroute("**/problems");
     checkStubbedView(
-        "**/webhook?*",
+        "**/problems",
         jsonResponse(503, "{}"),
-        "no-webhook-health",
+        "no-problems",
         "",
-        "queues and webhooks is unknown");
+        "Problems could not be checked.");
     checkStubbedView(
         "**/group?*",
         jsonResponse(200, "{\"groups\":[]}"),
@@ -353,7 +358,7 @@ class AppearanceIT {
     try (BrowserContext freshContext = browser.newContext()) {
       Page page = freshContext.newPage();
       page.navigate(console.server().url().toString());
-      assertThat(page.getByText("All topics are available.")).isVisible();
+      assertThat(page.getByText("Ottla rejects new events when").first()).isVisible();
 
       Object scriptBytes =
           page.evaluate(

@@ -31,7 +31,9 @@ class ClusterPageIT {
     console.allowFailedRequests();
     console.post("/cluster/c1/brokers/3/stop", "{}", 200);
     Locator warning =
-        console.page().locator(".health.warning:has-text('1 broker is not running.')");
+        console
+            .page()
+            .locator(".problems .warning:has-text('Broker 3 of cluster c1 is not running.')");
 
     console.open("cluster/c1");
     assertThat(warning).isVisible();
@@ -53,7 +55,7 @@ class ClusterPageIT {
     console.post("/queue/rejecting/ack", "{'reject':'" + lease + "'}", 200);
     console.open("");
 
-    console.link("Queue \"rejecting\" has dead letters.").click();
+    console.problem("Queue \"rejecting\" has dead letters.").click();
 
     assertThat(console.rows("Dead jobs")).hasCount(1);
     assertThat(console.text("Unscanned")).hasCount(0);

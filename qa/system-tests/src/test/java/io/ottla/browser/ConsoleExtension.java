@@ -140,6 +140,9 @@ final class ConsoleExtension
 
   @Override
   public void afterAll(ExtensionContext testContext) {
+    if (browserContext == null) {
+      return; // The server did not start.
+    }
     browserContext.close();
     api.close();
     if (!isServerShared) {
@@ -219,6 +222,19 @@ final class ConsoleExtension
 
   Locator link(String name) {
     return page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(name).setExact(true));
+  }
+
+  /**
+   * Waits for a problem, and locates its link. Shows the whole list, in which the problems that
+   * other tests have left may come first.
+   */
+  Locator problem(String summary) {
+    Locator link = link(summary);
+    Locator showMore = page.locator(".problems + button");
+    link.or(showMore).first().waitFor();
+    // One script, because the button disappears if the list becomes short.
+    showMore.evaluateAll("buttons => buttons.forEach(button => button.click())");
+    return link;
   }
 
   Locator field(String label) {

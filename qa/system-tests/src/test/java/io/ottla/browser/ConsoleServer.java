@@ -1,10 +1,14 @@
 package io.ottla.browser;
 
+import static org.junit.jupiter.api.Assumptions.abort;
+
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.PackagedServer;
 import io.ottla.testkit.ServerProcess;
+import io.ottla.testkit.TmpfsDisk;
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -31,8 +35,33 @@ record ConsoleServer(URI url, Path directory, Runnable stopAction) implements Au
    * @param arguments additional server arguments
    */
   static ConsoleServer start(List<String> jvmOptions, String... arguments) {
+    return start(newDirectory(), () -> {}, jvmOptions, arguments);
+  }
+
+  /** Starts a server on a disk of its own. Aborts the test if this user cannot mount one. */
+  static ConsoleServer startOnSmallDisk(long sizeBytes) {
     try {
-      Path directory = Files.createTempDirectory("ottla-");
+      Path directory = newDirectory();
+      TmpfsDisk disk =
+          TmpfsDisk.mount(directory.resolve("data"), sizeBytes)
+              .orElseGet(() -> abort("cannot mount a tmpfs"));
+      return start(directory, disk::close, List.of());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static Path newDirectory() {
+    try {
+      return Files.createTempDirectory("ottla-");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static ConsoleServer start(
+      Path directory, Closeable disk, List<String> jvmOptions, String... arguments) {
+    try {
       PackagedServer packaged = PackagedServer.find(Path.of("../.."));
       List<String> options = new ArrayList<>(packaged.jvmOptions());
       options.addAll(jvmOptions);
@@ -49,7 +78,8 @@ record ConsoleServer(URI url, Path directory, Runnable stopAction) implements Au
                   directory,
                   directory.resolve("server.log")),
               HangTimeout.DURATION);
-      return new ConsoleServer(server.url(), directory, () -> stopAndDelete(server, directory));
+      return new ConsoleServer(
+          server.url(), directory, () -> stopAndDelete(server, disk, directory));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
@@ -57,9 +87,10 @@ record ConsoleServer(URI url, Path directory, Runnable stopAction) implements Au
     }
   }
 
-  private static void stopAndDelete(ServerProcess server, Path directory) {
+  private static void stopAndDelete(ServerProcess server, Closeable disk, Path directory) {
     server.close();
     try {
+      disk.close();
       new SystemDisk().deleteTree(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -71,7 +71,7 @@ class EverydayTasksIT {
     console.api().get(pollPath + "packer&session_timeout_ms=600000").expect(200);
     console.open("");
 
-    assertThat(console.text("Consumer group \"warehouse\" is lagging.")).isVisible();
+    assertThat(console.problem("Consumer group \"warehouse\" is lagging.")).isVisible();
     assertThat(console.stat("Lag of active groups")).hasText("6 events");
     console.link("orders").click();
     console.page().locator(".tabs").getByText("Readers").click();

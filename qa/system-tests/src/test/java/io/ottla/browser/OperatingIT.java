@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
-import com.microsoft.playwright.Route.FulfillOptions;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.testkit.Api;
 import java.io.IOException;
@@ -97,31 +96,6 @@ class OperatingIT {
     assertThat(section).containsText(quarantined.getFileName().toString());
     Files.delete(quarantined.resolve("old"));
     Files.delete(quarantined);
-  }
-
-  @Test
-  void showsAlertsForFullDiskAndLaggingReplica() {
-    console
-        .page()
-        .route(
-            "**/metrics?*",
-            route -> {
-              String metrics = route.fetch().text();
-              String modified =
-                  metrics
-                      .replaceAll("(?m)^(ottla_disk_free_bytes\\{.*) .*$", "$1 1048576")
-                      .replaceAll(
-                          "(?m)^(ottla_replica_lag_entries\\{.*broker=\"3\".*) .*$", "$1 20000");
-              route.fulfill(new FulfillOptions().setBody(modified));
-            });
-
-    reopenOverview();
-
-    assertThat(console.page().getByRole(AriaRole.ALERT).first())
-        .containsText(Pattern.compile("The disk of .* is full: 1.0 MiB free"));
-    assertThat(console.text("on broker 3 of cluster c1 is 20,000 entries behind").first())
-        .isVisible();
-    console.page().unroute("**/metrics?*");
   }
 
   @Test
@@ -228,12 +202,13 @@ class OperatingIT {
     }
     awaitReadiness(200);
     reopenOverview();
-    assertThat(console.text("All topics are available.")).isVisible();
+    assertThat(console.page().locator(".health.good, .problems").first()).isVisible();
+    assertThat(console.text("has no reachable leader")).hasCount(0);
   }
 
   /**
    * Waits for the given readiness status. Tests call this before opening a view, because the
-   * console polls for alerts infrequently.
+   * console polls for problems infrequently.
    */
   private static void awaitReadiness(int status) {
     Awaitility.await().until(() -> console.api().get("/health/ready").status() == status);
@@ -242,21 +217,6 @@ class OperatingIT {
   private static void controlBroker(int broker, String action)
       throws IOException, InterruptedException {
     console.api().post("/cluster/c1/brokers/" + broker + "/" + action, Api.object()).expect(200);
-  }
-
-  @Test
-  void clusterViewOmitsAlertsOfClustersWithSimilarNames() {
-    String body = "{\"warnings\":[\"cluster c1: ours\",\"cluster c10: not ours\"]}";
-    FulfillOptions response = new FulfillOptions().setContentType("application/json").setBody(body);
-    console.page().route("**/health/ready", route -> route.fulfill(response));
-    try {
-      console.open("cluster/c1");
-
-      assertThat(console.text("cluster c1: ours")).isVisible();
-      assertThat(console.text("cluster c10")).isHidden();
-    } finally {
-      console.page().unroute("**/health/ready");
-    }
   }
 
   @Test

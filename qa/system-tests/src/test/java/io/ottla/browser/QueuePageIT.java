@@ -100,7 +100,7 @@ class QueuePageIT {
     console.post("/queue/large/take", "{}", 200);
     console.open("");
 
-    console.link("Queue \"large\" has a failing filter.").click();
+    console.problem("Queue \"large\" has a failing filter.").click();
     assertThat(console.status()).hasText("Filter failing");
     assertThat(console.stat("Filter errors")).hasText("1");
     assertThat(console.text("Last filter error")).containsText("the event has no value.totl");
@@ -199,7 +199,7 @@ class QueuePageIT {
     assertThat(console.rows("Queues")).containsText("Failing");
     console.open("");
 
-    console.link("Queue \"sync\" is failing.").click();
+    console.problem("Queue \"sync\" is failing.").click();
     console.link("Blocked 1").click();
     console.click("syncs 0 / 0");
     assertThat(console.field("History")).containsText("revoked");

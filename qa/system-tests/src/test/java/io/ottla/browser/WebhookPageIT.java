@@ -106,9 +106,9 @@ class WebhookPageIT {
     assertThat(console.stat("Dead letters")).hasText("1");
     console.open("");
 
-    console.link("1 webhook has dead letters.").click();
-    assertThat(console.rows("Webhooks")).hasCount(1);
-    console.link("broken").click();
+    console.problem("Webhook \"broken\" has dead letters.").click();
+    assertThat(console.rows("Dead jobs")).hasCount(1);
+    console.link("Attempts").click();
     console.click("Send a test");
     assertThat(console.text("The test failed: the endpoint returned 400")).isVisible();
     console.click("Edit");
@@ -133,7 +133,7 @@ class WebhookPageIT {
 
     assertThat(console.status()).hasText("Down");
     console.open("");
-    assertThat(console.link("1 webhook is down.")).isVisible();
+    assertThat(console.problem("Webhook \"unreachable\" is down.")).isVisible();
     console.open("nowhere");
     console.api().delete("/webhook/unreachable?force=true").expect(204);
   }
@@ -187,8 +187,7 @@ class WebhookPageIT {
     console.api().post("/ingest/repository", Api.object()).expect(401);
 
     console.open("");
-    console.link("1 incoming webhook is rejecting requests.").click();
-    console.link("repository").click();
+    console.problem("Incoming webhook \"repository\" is rejecting requests.").click();
     assertThat(console.rows("Recent rejections")).containsText("invalid_signature");
     console.click("Edit");
     console.field("Key from").fill("/repository/name");

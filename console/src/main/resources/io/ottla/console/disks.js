@@ -1,0 +1,123 @@
+/** What takes the space on the disks of all nodes, and the deletion of a topic's events. */
+
+import { get, pathOf, send } from './api.js';
+import { useCommands } from './commands.js';
+import { bytes } from './format.js';
+import { useLive } from './live.js';
+import { canOperate } from './permissions.js';
+import { h } from './preact.js';
+import { Problems } from './problems.js';
+import { link } from './route.js';
+import { clusterColumn, Rows } from './table.js';
+import { Loaded, Notice, PropertyCard, Section, Stats, View } from './ui.js';
+
+/** Returns the command that deletes all events of a topic. If that would remove unfinished jobs, the server first refuses it. */
+export function deleteEventsCommand(cluster, name) {
+  return {
+    title: `Delete the events of ${name}`,
+    text: 'All its events are deleted on all brokers, including those that consumers have not read. The topic and its settings remain.',
+    submitLabel: 'Delete all events',
+    kind: 'danger',
+    fields: [{ name: 'name', label: `Type ${name} to confirm`, input: { required: true } }],
+    perform: async ({ name: typed, force }) => {
+      if (typed !== name) {
+        throw new Error(`Nothing was deleted. Type ${name} to confirm.`);
+      }
+      await send('DELETE', pathOf('topic', name, 'events'), { query: { cluster, all: true, force } });
+      return `The events of ${name} were deleted.`;
+    },
+  };
+}
+
+/** @param {!DiskUsage} disk */
+function usedByOttla(disk) {
+  return disk.event_bytes + disk.journal_bytes + disk.checkpoint_bytes + disk.other_bytes;
+}
+
+/** Returns the names of the data directories, with their nodes if there are several. */
+function namesOf(disks) {
+  const hasSeveralNodes = disks.some(({ node }) => node !== disks[0].node);
+  return disks.map(({ node, directory }) => (hasSeveralNodes ? `Node ${node}: ${directory}` : directory));
+}
+
+function UnavailableNodes({ nodes }) {
+  return nodes.map((node) => h(Notice, { tone: 'warning', key: node }, `The directories of node ${node} could not all be measured.`));
+}
+
+/** The free and the used space of each data directory. Renders nothing if the user may not see them. */
+export function DiskSummary() {
+  const live = useLive((signal) => get('/disks', {}, signal), [], 10_000);
+  const describe = (disk) =>
+    `${bytes(usedByOttla(disk))} used, ${bytes(disk.free_bytes)} free. Ottla rejects new events when less than ${bytes(disk.reserve_bytes)} is free.`;
+  return (
+    live.problem?.status !== 403 &&
+    h(Loaded, { live }, ({ disks, unavailable_nodes: nodes }) =>
+      h(
+        Section,
+        { title: 'Disks', actions: h('a', { href: link(['disks']) }, 'What takes the space') },
+        h(UnavailableNodes, { nodes }),
+        h(PropertyCard, { items: namesOf(disks).map((name, index) => [h('code', null, name), describe(disks[index])]) }),
+      ),
+    )
+  );
+}
+
+/** The view of all data directories. */
+export function Disks() {
+  const live = useLive((signal) => get('/disks', {}, signal), []);
+  const commands = useCommands(live.reload);
+  return h(
+    View,
+    { title: 'Disks' },
+    h(Problems, { type: 'cluster' }),
+    commands.output,
+    h(Loaded, { live }, ({ disks, unavailable_nodes: nodes }) => [
+      h(UnavailableNodes, { nodes }),
+      namesOf(disks).map((name, index) => h(Disk, { key: name, name, disk: disks[index], commands })),
+      h(
+        'p',
+        { class: 'muted' },
+        'Sizes count every replica in a directory. Journals hold a second copy of recent events, and shrink by themselves after a checkpoint.',
+        ' Never delete files by hand. To limit the growth of a topic, change its retention.',
+      ),
+    ]),
+  );
+}
+
+/** @param {{name: string, disk: !DiskUsage, commands: ?}} properties */
+function Disk({ name, disk, commands }) {
+  const deleteButton = (topic) =>
+    commands.button('Delete events', deleteEventsCommand(topic.cluster, topic.name), { 'aria-label': `Delete events of ${topic.name}` });
+  const columns = [
+    { name: 'topic', show: (topic) => h('a', { href: link(['topic', topic.cluster, topic.name, 'settings']) }, topic.name) },
+    ...clusterColumn(disk.largest_topics),
+    { name: 'on disk', isNumber: true, show: (topic) => bytes(topic.size_bytes) },
+    { name: 'actions', isActions: true, show: (topic) => canOperate() && topic.can_delete_events && deleteButton(topic) },
+  ];
+  return h(
+    Section,
+    { title: h('code', null, name) },
+    h(
+      'p',
+      null,
+      `${bytes(disk.free_bytes)} of ${bytes(disk.total_bytes)} is free. Publishing requires ${bytes(disk.reserve_bytes)}.`,
+    ),
+    h(Stats, {
+      stats: [
+        ['Events', bytes(disk.event_bytes)],
+        ['Journals', bytes(disk.journal_bytes)],
+        ['Checkpoints', bytes(disk.checkpoint_bytes)],
+        ['Other files of Ottla', bytes(disk.other_bytes)],
+        ['Rest of the disk', bytes(Math.max(0, disk.total_bytes - disk.free_bytes - usedByOttla(disk)))],
+      ],
+    }),
+    h(Rows, {
+      label: `Largest topics in ${name}`,
+      columns,
+      rows: disk.largest_topics,
+      keyOf: (topic) => `${topic.cluster}/${topic.name}`,
+      isShort: true,
+      empty: 'No topic has events here.',
+    }),
+  );
+}

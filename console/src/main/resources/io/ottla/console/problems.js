@@ -1,0 +1,120 @@
+/** Shows the server's list of problems. The console only adds a link to the place where each is cured. */
+
+import { get } from './api.js';
+import { number, pluralize } from './format.js';
+import { useLive } from './live.js';
+import { h, useEffect, useRef, useState } from './preact.js';
+import { link, useRoute } from './route.js';
+import { ErrorNotice, HealthStatus, Icon, RelativeTime } from './ui.js';
+
+/** Further problems are shown on request, so that the list does not displace the page. */
+const MAX_SHOWN = 5;
+
+const TONES = { error: 'error', warning: 'warning', info: 'idle' };
+
+const DISK_CODES = ['publishing_rejected', 'disk_full', 'disk_low'];
+
+/** The tab of a queue or webhook on which a problem is cured. */
+const TABS = {
+  dead_letters: 'dead',
+  failing: 'retrying',
+  retrying: 'retrying',
+  endpoint_down: 'retrying',
+  stalled: 'blocked',
+  filter_failing: 'settings',
+  no_topic: 'settings',
+};
+
+/** @param {!HealthProblem} problem */
+function pathToCure({ code, resource: { type, cluster, name } }) {
+  switch (type) {
+    case 'cluster':
+      return DISK_CODES.includes(code) ? ['disks'] : ['cluster', name];
+    case 'backup':
+      return ['backups'];
+    case 'topic':
+      return [type, cluster, name, ...(code === 'erasure_waiting' ? ['erasures'] : [])];
+    case 'group':
+      return [type, cluster, name];
+    case 'queue':
+    case 'webhook':
+      return [type, cluster, name, ...(TABS[code] ? [TABS[code]] : [])];
+    case 'incoming_webhook':
+      return ['incoming', cluster, name];
+    default:
+      return []; // the overview lists the nodes
+  }
+}
+
+/**
+ * Polls the problems of some resources.
+ *
+ * @param {{cluster: (string|undefined), type: (string|undefined), name: (string|undefined)}} scope the parameters of `GET /problems`
+ * @param {?=} version a value that changes with the resource, and then causes an immediate check
+ */
+function useProblems({ cluster, type, name }, version = null) {
+  const live = useLive((signal) => get('/problems', { cluster, type, name }, signal), [cluster, type, name], 5000);
+  const lastVersion = useRef(version);
+  useEffect(() => {
+    if (lastVersion.current !== version) {
+      lastVersion.current = version;
+      live.reload();
+    }
+  }, [version]);
+  return live;
+}
+
+/**
+ * Lists the problems of some resources; see `useProblems`.
+ *
+ * @param {{cluster: (string|undefined), type: (string|undefined), name: (string|undefined), version: ?, healthyText: (string|undefined)}}
+ *   properties `healthyText` is shown if the latest check found no error or warning
+ */
+export function Problems({ cluster, type, name, version, healthyText }) {
+  const live = useProblems({ cluster, type, name }, version);
+  const [showsAll, setShowsAll] = useState(false);
+  if (live.problem) {
+    return [
+      h(HealthStatus, { tone: 'warning' }, 'Problems could not be checked.'),
+      healthyText && h(ErrorNotice, { problem: live.problem, retry: live.reload }),
+    ];
+  }
+  if (!live.value) {
+    return healthyText && h('p', { class: 'loading', role: 'status' }, 'Checking…');
+  }
+  const { problems, total } = live.value;
+  const shown = showsAll ? problems : problems.slice(0, MAX_SHOWN);
+  const hidden = problems.length - shown.length;
+  return [
+    healthyText && problems.every(({ severity }) => severity === 'info') && h(HealthStatus, { tone: 'good' }, healthyText),
+    shown.length > 0 &&
+      h(
+        'ul',
+        { class: 'problems', 'aria-label': 'Problems' },
+        shown.map((problem) => h(Entry, { key: `${problem.resource.cluster}/${problem.summary}`, problem })),
+      ),
+    hidden > 0 && h('button', { type: 'button', class: 'plain link', onClick: () => setShowsAll(true) }, `Show ${pluralize(hidden, 'more problem')}`),
+    showsAll && total > problems.length && h('p', { class: 'hint' }, `The server lists the ${problems.length} most urgent of ${number(total)}.`),
+  ];
+}
+
+/** @param {{problem: !HealthProblem}} properties */
+function Entry({ problem }) {
+  const { severity, summary, since, remedy } = problem;
+  const tone = TONES[severity] ?? 'warning';
+  const href = link(pathToCure(problem));
+  const isCuredHere = href === link(useRoute().path);
+  return h(
+    'li',
+    { class: tone },
+    h(Icon, { name: severity === 'info' ? 'info' : tone }),
+    h(
+      'div',
+      { role: tone === 'error' ? 'alert' : 'status' },
+      h('span', { class: 'visually-hidden' }, `${severity}: `),
+      isCuredHere ? h('strong', null, summary) : h('a', { href }, summary),
+      since && h('small', { class: 'muted' }, ' Began ', h(RelativeTime, { at: since }), '.'),
+      h('p', null, remedy),
+    ),
+  );
+}
