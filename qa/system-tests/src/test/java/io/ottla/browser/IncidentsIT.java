@@ -1,0 +1,153 @@
+package io.ottla.browser;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.AriaRole;
+import com.microsoft.playwright.options.ColorScheme;
+import io.ottla.testkit.FakeServer;
+import io.ottla.testkit.Incidents;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Cures each of the {@link Incidents} by clicks alone, starting from the overview. The tests share
+ * a server, and leave it without problems. Saves screenshots to {@code target/screenshots}.
+ */
+class IncidentsIT {
+  @RegisterExtension
+  static final ConsoleExtension console =
+      ConsoleExtension.of(() -> ConsoleServer.startOnSmallDisk(Incidents.SMALL_DISK_BYTES));
+
+  @Test
+  void retriesOfAQueueAndAWebhookAreRunAfterAnOutage() throws IOException, InterruptedException {
+    try (FakeServer endpoint = FakeServer.start()) {
+      Incidents.leaveRetries(console.api(), endpoint);
+      console.open("");
+      assertThat(console.problem("Webhook \"partner\" is failing.")).isVisible();
+      inspect("retries-overview");
+
+      console.problem("Webhook \"partner\" is failing.").click();
+      assertThat(console.rows("Retrying jobs")).hasCount(Incidents.RETRIES);
+      inspect("retries-webhook");
+      runAllRetries();
+      assertThat(console.stat("Delivered")).hasText(Integer.toString(Incidents.RETRIES));
+      console.link("Overview").click();
+      console.problem("Queue \"shipping\" is retrying events.").click();
+      runAllRetries();
+
+      assertThat(Incidents.work(console.api(), "shipping", Incidents.RETRIES))
+          .doesNotHaveDuplicates();
+      assertNoProblems();
+    }
+  }
+
+  private static void runAllRetries() {
+    console.click("Run all");
+    assertThat(console.dialog()).containsText(Incidents.RETRIES + " jobs will be delivered");
+    inspect("retries-dialog");
+    console.click("Run them now");
+    assertThat(console.text("Started " + Incidents.RETRIES + " jobs.")).isVisible();
+  }
+
+  @Test
+  void deadLettersOfOneCauseAreRedrivenAndTheOthersDiscarded()
+      throws IOException, InterruptedException {
+    Incidents.leaveDeadLetters(console.api());
+    console.open("");
+
+    console.problem("Queue \"mails\" has dead letters.").click();
+    assertThat(console.rows("Errors")).hasCount(2);
+    inspect("dead-letters");
+    console
+        .rows("Errors")
+        .filter(new Locator.FilterOptions().setHasText(Incidents.TEMPORARY_ERROR))
+        .getByRole(AriaRole.BUTTON)
+        .click();
+    assertThat(console.rows("Dead jobs")).hasCount(3);
+    console.click("Select");
+    assertThat(console.field("Last error contains")).hasValue(Incidents.TEMPORARY_ERROR);
+    inspect("dead-letters-selector");
+    console.click("Apply");
+    console.click("Redrive selected");
+    assertThat(console.dialog()).containsText("3 dead letters will be delivered again.");
+    inspect("dead-letters-dialog");
+    console.click("Redrive now");
+    assertThat(Incidents.work(console.api(), "mails", 3))
+        .containsExactlyInAnyOrder("user 0", "user 2", "user 4");
+
+    console.click("Show all");
+    assertThat(console.rows("Dead jobs")).hasCount(2);
+    console.click("Discard all");
+    assertThat(console.dialog()).containsText("2 dead letters will not be redelivered.");
+    console.click("Discard permanently");
+    assertThat(console.text("Discarded 2 dead letters.")).isVisible();
+    assertNoProblems();
+  }
+
+  @Test
+  void fullDiskIsCuredByDeletingEvents() throws IOException, InterruptedException {
+    String problem = "Cluster main rejects new events, because a disk is full.";
+    Incidents.fillDisk(console.api());
+    console.open("");
+    assertThat(console.link(problem)).isVisible();
+    inspect("full-disk-overview");
+    console.link("Cluster").click();
+    assertThat(console.text("Brokers").first()).isVisible();
+    assertThat(console.link(problem)).isVisible();
+    assertThat(console.text("All topics are available.")).hasCount(0);
+
+    console.link(problem).click();
+    assertThat(console.stat("Journals")).hasText(Pattern.compile("[1-9].* MiB"));
+    inspect("full-disk-disks");
+    console.link(Incidents.LARGE_TOPIC).click();
+    console.field("No size limit").uncheck();
+    console.field("Retention in bytes per partition").fill("1000000");
+    console.click("Save");
+    assertThat(console.text("The limit deletes only whole segments")).isVisible();
+    inspect("full-disk-size-limit");
+    console.page().goBack();
+    console.click("Delete events of " + Incidents.LARGE_TOPIC);
+    console.field("Type " + Incidents.LARGE_TOPIC + " to confirm").fill(Incidents.LARGE_TOPIC);
+    inspect("full-disk-dialog");
+    console.click("Delete all events");
+    assertThat(console.text("were deleted.")).isVisible();
+
+    assertNoProblems();
+    Incidents.publish(console.api(), Incidents.LARGE_TOPIC, "after").expect(201);
+  }
+
+  private static void assertNoProblems() {
+    console.link("Overview").click();
+    assertThat(console.page().locator("h1")).hasText("Overview");
+    assertThat(console.text("All topics are available.")).isVisible();
+    assertThat(console.field("Problems")).hasCount(0);
+  }
+
+  /** Checks the accessibility of the page in both color schemes, and its width on a phone. */
+  private static void inspect(String name) {
+    Page page = console.page();
+    for (ColorScheme scheme : List.of(ColorScheme.DARK, ColorScheme.LIGHT)) {
+      page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
+      saveScreenshot(name + "-" + scheme.name().toLowerCase(Locale.ROOT));
+      assertThat(console.axe().analyze().getViolations()).as("%s, %s", name, scheme).isEmpty();
+    }
+    var size = page.viewportSize();
+    page.setViewportSize(390, 844);
+    saveScreenshot(name + "-phone");
+    page.waitForFunction("document.documentElement.scrollWidth <= innerWidth");
+    page.setViewportSize(size.width, size.height);
+  }
+
+  private static void saveScreenshot(String name) {
+    Path path = Path.of("target", "screenshots", name + ".png");
+    console.page().screenshot(new Page.ScreenshotOptions().setPath(path).setFullPage(true));
+  }
+}
