@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
@@ -122,6 +123,37 @@ class KeyErasureOnNodesTest {
       }
       assertThat(keys).hasSize(PARTITIONS * 3).containsOnly("bob");
       assertThat(topic.awaitErasure(started.required("id").asString())).isEqualTo(PARTITIONS * 2);
+    }
+  }
+
+  /** Most nodes have only one of the two cells, and replay the other without its events. */
+  @Test
+  void rewindOfTwoCellsOnFiveNodesShowsNoErasedEvent() throws Exception {
+    var bucket = TieredTopic.eagerSettings(new FaultyStore(new MemoryStore()));
+    InstantSource[] clocks =
+        Collections.nCopies(5, InstantSource.system()).toArray(InstantSource[]::new);
+    try (var nodes =
+        EmbeddedNodes.bootstrap(
+            directory, BrokerSettings.production().withBucket(bucket), Build.CURRENT, clocks)) {
+      var topic = new ErasableTopic(nodes.api(1));
+      nodes.awaitInSync();
+      await()
+          .until(
+              () -> topic.send("POST", "/cluster", "{'name':'c','num_brokers':6}").status(),
+              status -> status == 201 || status == 409);
+      topic.create(PARTITIONS, "none");
+      for (int partition = 0; partition < PARTITIONS; partition++) {
+        topic.publish(partition, 15);
+      }
+      topic.awaitOffloaded();
+      String before = topic.backUp();
+      String id = topic.startErasure();
+      topic.awaitErasure(id);
+
+      nodes.api(1).restore("cluster=c&rewind=true&at=" + before, "{}").ok(201);
+
+      assertOnlyBobRemains(nodes);
+      assertThat(topic.awaitErasure(id)).isEqualTo(PARTITIONS * 30);
     }
   }
 
