@@ -169,7 +169,8 @@ class KeyErasureTest {
 
       topic.send("POST", "/queue", "{'name':'q','topics':['t'],'from':'earliest'}").ok(201);
 
-      assertCounts(topic, "q", 3, 0);
+      await()
+          .untilAsserted(() -> assertCounts(topic, "q", 3, 0)); // It is opened in the background.
       assertTakesOnlyBobsJobs(topic);
       assertCounts(topic, "q", 0, 0);
     }
@@ -377,7 +378,6 @@ class KeyErasureTest {
           Fault.UNAVAILABLE,
           request ->
               request.key().contains("/segment/")
-                  && request.operation() != Operation.CREATE
                   && !server.deployment().onlineClusters().contains(replaced));
       assertRepeated(server.api().restore("cluster=c&rewind=true&force=true&at=" + before, "{}"));
       topic.awaitDelay(id, "bucket_unavailable");
