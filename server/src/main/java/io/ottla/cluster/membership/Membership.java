@@ -267,6 +267,11 @@ public final class Membership {
     return statusTracker.lastStatus(node);
   }
 
+  /** Returns the time since a node last responded to a heartbeat, or empty if it never has. */
+  public Optional<Duration> timeSinceStatus(int node) {
+    return statusTracker.timeSinceStatus(node);
+  }
+
   /** See {@link NodeStatusTracker#timeSinceController}. */
   Optional<Duration> timeSinceController() {
     return statusTracker.timeSinceController();

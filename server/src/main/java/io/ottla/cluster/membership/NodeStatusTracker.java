@@ -483,11 +483,16 @@ final class NodeStatusTracker implements AutoCloseable {
 
   /** Returns the last status of a member, even if its address has been forgotten. */
   Optional<NodeStatus> lastStatus(int id) {
-    return members.stream()
-        .skip(id - 1L)
-        .findFirst()
-        .map(statusByNode::get)
-        .map(ReceivedStatus::status);
+    return lastReceived(id).map(ReceivedStatus::status);
+  }
+
+  /** Returns the age of the {@link #lastStatus}. */
+  Optional<Duration> timeSinceStatus(int id) {
+    return lastReceived(id).map(last -> Duration.ofNanos(System.nanoTime() - last.receivedNanos()));
+  }
+
+  private Optional<ReceivedStatus> lastReceived(int id) {
+    return members.stream().skip(id - 1L).findFirst().map(statusByNode::get);
   }
 
   /** Returns the status of the member with this number, or empty if it has no recent one. */

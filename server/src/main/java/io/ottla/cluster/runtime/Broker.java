@@ -21,6 +21,8 @@ import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.RemoteLogStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -39,8 +41,8 @@ import org.slf4j.event.Level;
  *
  * Only the cluster's {@link BrokerLifecycle} calls {@link #start} and the methods that shut the
  * broker down. Any thread may call the others. The monitor guards writes to {@code state}, {@code
- * components}, {@code failure} and {@code closed}, because any thread may report a failure during
- * startup.
+ * components}, {@code downSince}, {@code failure} and {@code closed}, because any thread may report
+ * a failure during startup.
  *
  * <h2>Failure</h2>
  *
@@ -97,6 +99,7 @@ public final class Broker {
   private final int maxOpenFiles;
   private volatile @Nullable Components components;
   private volatile BrokerState state = BrokerState.STOPPED;
+  private volatile Optional<Instant> downSince = Optional.empty();
   private volatile @Nullable BrokerFailure failure;
   private boolean closed;
 
@@ -130,6 +133,20 @@ public final class Broker {
 
   public BrokerState state() {
     return state;
+  }
+
+  /** Returns when the broker stopped running, or empty if it runs or never ran in this process. */
+  public Optional<Instant> downSince() {
+    return downSince;
+  }
+
+  private synchronized void setState(BrokerState next) {
+    if (next == BrokerState.RUNNING) {
+      downSince = Optional.empty();
+    } else if (state == BrokerState.RUNNING) {
+      downSince = Optional.of(InstantSource.system().instant());
+    }
+    state = next;
   }
 
   /** Returns the error message if the last start was rejected because of the broker's directory. */
@@ -234,7 +251,7 @@ public final class Broker {
     if (closed) {
       throw new IOException("broker " + id() + " belongs to a cluster that is closed");
     }
-    state = BrokerState.STOPPED;
+    setState(BrokerState.STOPPED);
     failure = null;
     startAttempts++;
   }
@@ -244,7 +261,7 @@ public final class Broker {
     if (failure != null) {
       return; // The broker failed during startup and is already being closed.
     }
-    state = BrokerState.RUNNING;
+    setState(BrokerState.RUNNING);
     // The first start is already covered by the cluster's own log message.
     LOG.atLevel(startAttempts == 1 ? Level.DEBUG : Level.INFO)
         .log("broker started: broker={} directory={}", id(), directory);
@@ -271,7 +288,7 @@ public final class Broker {
 
   private synchronized void recordDirectoryFailure(BrokerFailure newFailure) {
     failure = newFailure;
-    state = newFailure.shortage().isPresent() ? BrokerState.WAITING : BrokerState.FAILED;
+    setState(newFailure.shortage().isPresent() ? BrokerState.WAITING : BrokerState.FAILED);
   }
 
   private ReplicatedState newStateMachine(
@@ -361,7 +378,7 @@ public final class Broker {
     Components current;
     synchronized (this) {
       current = components;
-      state = newState;
+      setState(newState);
       components = null;
       if (newState == BrokerState.STOPPED) {
         failure = null;
@@ -385,7 +402,7 @@ public final class Broker {
     synchronized (this) {
       if (failure == null || newFailure.supersedes(failure)) {
         failure = newFailure;
-        state = newFailure.shortage().isPresent() ? BrokerState.WAITING : BrokerState.FAILED;
+        setState(newFailure.shortage().isPresent() ? BrokerState.WAITING : BrokerState.FAILED);
       }
     }
     LOG.error(

@@ -66,16 +66,18 @@ final class ClusterChecks {
         .withCommand("disk list");
   }
 
-  private static Optional<HealthProblem> brokerProblem(Cluster cluster, Broker broker) {
+  /** Only the broker's own node knows when the problem began. */
+  static Optional<HealthProblem> brokerProblem(Cluster cluster, Broker broker) {
     BrokerState state = cluster.locator().stateOf(broker);
     if (state == BrokerState.RUNNING) {
       return Optional.empty();
     }
     HealthProblem problem =
         HealthProblem.of(
-            ProblemKind.BROKER_DOWN,
-            Resource.ofCluster(cluster.name()),
-            "Broker %s of cluster %s is not running.".formatted(broker.id(), cluster.name()));
+                ProblemKind.BROKER_DOWN,
+                Resource.ofCluster(cluster.name()),
+                "Broker %s of cluster %s is not running.".formatted(broker.id(), cluster.name()))
+            .withSince(broker.downSince());
     String start = "broker start %s %s".formatted(cluster.name(), broker.id());
     return Optional.of(
         switch (state) {

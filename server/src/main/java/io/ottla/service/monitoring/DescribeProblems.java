@@ -165,7 +165,7 @@ public final class DescribeProblems {
     return HealthProblem.of(ProblemKind.NOT_CHECKED, Resource.DEPLOYMENT, summary);
   }
 
-  private static List<HealthProblem> nodeProblems(Nodes nodes, Set<Integer> responders) {
+  private List<HealthProblem> nodeProblems(Nodes nodes, Set<Integer> responders) {
     List<HealthProblem> problems = new ArrayList<>();
     if (!nodes.quorum().isControllerReachable()) {
       String summary = "There is no controller, so administration is unavailable.";
@@ -179,6 +179,8 @@ public final class DescribeProblems {
       String summary = "Node %s does not respond.".formatted(id);
       problems.add(
           HealthProblem.of(ProblemKind.NODE_UNREACHABLE, Resource.ofNode(id), summary)
+              .withSince(
+                  nodes.members().timeSinceStatus(id).map(deployment.clock().instant()::minus))
               .withCommand("node list"));
     }
     if (!missing.isEmpty()) {

@@ -109,6 +109,9 @@ public final class NodeChecks {
     for (Cluster cluster : deployment.onlineClusters()) {
       if (scope.covers(ResourceType.CLUSTER, cluster.name())) {
         problems.addAll(diskProblems(cluster));
+        for (Broker broker : cluster.locator().localBrokers()) {
+          ClusterChecks.brokerProblem(cluster, broker).ifPresent(problems::add);
+        }
         DeploymentStatsCollector.replicaStats(cluster)
             .forEach(replica -> replicaProblem(cluster.name(), replica).ifPresent(problems::add));
         overdueErasure(cluster.name(), erasureOverdue(cluster), deployment.clock().instant())

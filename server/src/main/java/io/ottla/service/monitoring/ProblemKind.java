@@ -28,12 +28,14 @@ public enum ProblemKind {
       Severity.ERROR, "Delete events or enlarge the disk. Publishing then resumes by itself."),
   REPLICA_STALLED(
       Severity.ERROR, "Its disk may be unresponsive. Check the disk, and then restart the node."),
+  /** Since: its last response to a heartbeat. */
   NODE_UNREACHABLE(
       Severity.WARNING,
       "Check its machine and its peer port, and start it. Stop no other node meanwhile."),
   NODE_DEGRADED(Severity.WARNING, "Look for details in this node's log."),
   INSECURE(
       Severity.WARNING, "Enable TLS and authentication, or listen only on the loopback address."),
+  /** Since: it stopped or failed. */
   BROKER_DOWN(Severity.WARNING, "Start it. Until then, the cluster tolerates fewer failures."),
   /** Other brokers still accept events. Since: as for {@link #PUBLISHING_REJECTED}. */
   DISK_FULL(Severity.WARNING, "Delete events or enlarge the disk."),

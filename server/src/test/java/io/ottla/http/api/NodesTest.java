@@ -74,6 +74,13 @@ class NodesTest {
     return MetricsPage.read(nodes.api(node));
   }
 
+  private static void assertOneProblemWithStart(int node, String code) {
+    assertThat(nodes.api(node).get("/problems").ok(200).required("problems"))
+        .filteredOn(problem -> problem.required("code").asString().equals(code))
+        .singleElement()
+        .matches(problem -> problem.required("since").isString());
+  }
+
   @Test
   void stoppedBrokerMakesOnlyItsOwnNodeNotReady() {
     int stopped = nodes.controllerId() % 3 + 1;
@@ -84,6 +91,7 @@ class NodesTest {
         nodes.api(stopped).get("/health/ready?scope=node").problem(503, "not_ready").toString();
     assertThat(reasons).contains("broker " + stopped + " of cluster c1 is not running");
     nodes.api(stopped % 3 + 1).get("/health/ready?scope=node").ok(200);
+    eventually(() -> assertOneProblemWithStart(stopped % 3 + 1, "broker_down"));
 
     eventually(
         () -> nodes.api(stopped).post("/cluster/c1/brokers/" + stopped + "/start", "{}").ok(200));
@@ -229,15 +237,26 @@ class NodesTest {
         });
   }
 
+  private static void assertReportedAsNotChecked(int stopped, int survivor) {
+    Api api = nodes.api(survivor);
+    assertOneProblemWithStart(survivor, "node_unreachable");
+    assertThat(api.get("/problems?type=group").ok(200).findValuesAsString("code"))
+        .containsOnly("not_checked");
+    assertThat(api.get("/disks").ok(200).required("unavailable_nodes"))
+        .map(JsonNode::asInt)
+        .containsExactly(stopped);
+  }
+
   @Test
   @Order(Integer.MAX_VALUE)
-  void lastNodeIsNotReady() throws IOException {
-    int survivor = nodes.controllerId() % 3 + 1;
-    for (int peer : NODE_IDS) {
-      if (peer != survivor) {
-        nodes.stop(peer);
-      }
-    }
+  void stoppedNodeIsAProblemAndTheLastNodeIsNotReady() throws IOException {
+    int controller = nodes.controllerId();
+    int survivor = controller % 3 + 1;
+    int third = survivor % 3 + 1;
+    nodes.stop(third);
+    eventually(() -> assertReportedAsNotChecked(third, survivor));
+
+    nodes.stop(controller);
     // A stopping controller may have transferred its leadership to the survivor.
     await().until(() -> !nodes.nodes(survivor).quorum().isController());
     eventually(
