@@ -65,6 +65,7 @@ final class RouteSamples {
       GET /incoming-webhook
       GET /incoming-webhook/mine-in
       GET /history
+      GET /problems
       GET /feature
       GET /node
       GET /registry/main
@@ -90,6 +91,7 @@ final class RouteSamples {
       POST /registry/main/compatibility/subjects/mine-value/versions/1 @registration
       [describe:*]
       GET /metrics
+      GET /disks
       [register:mine-*]
       POST /registry/main/subjects/mine-key/versions @registration
       PUT /registry/main/config/mine-key {"compatibility":"BACKWARD"}
@@ -164,8 +166,6 @@ final class RouteSamples {
       DELETE /transaction/none
       DELETE /transactional-id?name=none
       GET /limits
-      GET /problems
-      GET /disks
       GET /manifest
       POST /manifest {"yaml":"topics: [{name: t}]","dry_run":true}
       POST /feature/upgrade {"level":1}
