@@ -175,7 +175,7 @@ public final class ConsumerRoutes {
         200, orProblem(services.seekConsumer(request.permissions()).seek(seekRequest)));
   }
 
-  private static long consumerId(Request request) throws InvalidJsonException {
+  static long consumerId(Request request) throws InvalidJsonException {
     return request
         .pathNumber(0, 18)
         .orElseThrow(

@@ -1,6 +1,7 @@
 package io.ottla.http.handler;
 
 import io.ottla.service.consumer.GroupDescription;
+import io.ottla.service.consumer.GroupDescription.FailedEvent;
 import io.ottla.service.consumer.GroupDescription.MemberDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupDescription.Summary;
@@ -67,7 +68,8 @@ record GroupJson(
       long endOffset,
       long lastStableOffset,
       long lag,
-      OptionalLong lagMs) {
+      OptionalLong lagMs,
+      Optional<FailedEvent> failure) {
 
     static ProgressJson of(OwnedPartition partition) {
       PartitionProgress progress = partition.progress();
@@ -80,7 +82,8 @@ record GroupJson(
           progress.endOffset(),
           progress.lastStableOffset(),
           progress.lag(),
-          progress.lagMs());
+          progress.lagMs(),
+          partition.failure());
     }
   }
 

@@ -11,6 +11,7 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
 import io.ottla.service.monitoring.DescribeHistory;
+import io.ottla.service.monitoring.DescribeHistory.GroupHistory;
 import io.ottla.service.monitoring.DescribeHistory.History;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.TrafficSample;
@@ -58,10 +59,15 @@ public final class HistoryRoutes {
   }
 
   /** The response for a consumer group. */
-  record LagJson(long intervalMs, Instant until, List<Optional<Long>> lag) {}
+  record LagJson(
+      long intervalMs,
+      Instant until,
+      List<Optional<Long>> lag,
+      List<Optional<Long>> publishedEvents,
+      List<Optional<Long>> consumedEvents) {}
 
   /**
-   * {@code GET /history}: returns the traffic of a cluster or topic, or the lag of a consumer
+   * {@code GET /history}: returns the traffic of a cluster or topic, or the progress of a consumer
    * group, over the last hour.
    */
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
@@ -74,13 +80,15 @@ public final class HistoryRoutes {
       throw InvalidJsonException.field("group", "\"group\" cannot be combined with \"topic\".");
     }
     if (group.isPresent()) {
-      History<Long> lags = orProblem(historyService.groupLag(cluster, group.get()));
+      GroupHistory progress = orProblem(historyService.groupProgress(cluster, group.get()));
       return Reply.json(
           200,
           new LagJson(
               ActivityHistory.INTERVAL.toMillis(),
-              Instant.ofEpochMilli(lags.untilMs()),
-              lags.intervals()));
+              Instant.ofEpochMilli(progress.untilMs()),
+              progress.lag(),
+              progress.published(),
+              progress.consumed()));
     }
     History<TrafficSample> traffic =
         orProblem(

@@ -6,6 +6,7 @@ import io.ottla.http.handler.ClusterRoutes;
 import io.ottla.http.handler.ConsumerRoutes;
 import io.ottla.http.handler.ErasureRoutes;
 import io.ottla.http.handler.EventRoutes;
+import io.ottla.http.handler.FailureRoutes;
 import io.ottla.http.handler.FeatureRoutes;
 import io.ottla.http.handler.GroupRoutes;
 import io.ottla.http.handler.HealthRoutes;
@@ -95,6 +96,7 @@ final class Routes {
     routes.addAll(new TransactionRoutes(services).routes());
     routes.addAll(new ConsumerRoutes(services).routes());
     routes.addAll(new GroupRoutes(services).routes());
+    routes.addAll(new FailureRoutes(services).routes());
     routes.addAll(new QueueRoutes(services).routes());
     routes.addAll(new QueueEventRoutes(services).routes());
     routes.addAll(new QueueKeyRoutes(services).routes());

@@ -97,6 +97,8 @@ public enum ErrorCode {
   TOO_MANY_TRANSACTIONS(Category.LIMIT_REACHED, true),
   NOT_ASSIGNED(Category.CONFLICT, false),
   POSITION_LOST(Category.CONFLICT, false),
+  /** The event is not the one at which a consumer group is blocked. */
+  NOT_BLOCKED(Category.CONFLICT, false),
   /** The transaction's cursor covers no events, or some that are already committed. */
   STALE_CURSOR(Category.CONFLICT, false),
   /** The lease that the transaction acknowledges no longer covers all of its events. */

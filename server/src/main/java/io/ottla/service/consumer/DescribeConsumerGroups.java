@@ -8,6 +8,8 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.ClockReading;
+import io.ottla.security.authorization.Action;
+import io.ottla.service.consumer.GroupDescription.FailedEvent;
 import io.ottla.service.consumer.GroupDescription.MemberDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupDescription.Summary;
@@ -17,6 +19,7 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollResponses;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
+import io.ottla.service.coordinator.FailureReports.Failure;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
@@ -25,6 +28,7 @@ import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.metadata.Topic;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -166,12 +170,16 @@ public final class DescribeConsumerGroups {
       Map<MemberKey, Long> lastSeenMs) {
     Group group = positions.group();
     Map<PollResult.NamedPartition, OptionalLong> owners = partitionOwners(cluster, group);
+    Map<PollResult.NamedPartition, FailedEvent> failures = failures(cluster, group);
     List<OwnedPartition> partitions =
         progress.stream()
             .map(
                 row -> {
                   var name = new PollResult.NamedPartition(row.topic(), row.partition());
-                  return new OwnedPartition(row, owners.getOrDefault(name, OptionalLong.empty()));
+                  return new OwnedPartition(
+                      row,
+                      owners.getOrDefault(name, OptionalLong.empty()),
+                      Optional.ofNullable(failures.get(name)));
                 })
             .toList();
     ClockReading now = cluster.clock().now();
@@ -192,6 +200,31 @@ public final class DescribeConsumerGroups {
         partitions,
         progress.stream().mapToLong(PartitionProgress::lag).sum(),
         GroupCoordinators.dataGroupOf(group.name(), cluster.coordinatorCount()) - 1);
+  }
+
+  /** An error can quote its event, so permission to describe the group does not reveal it. */
+  private Map<PollResult.NamedPartition, FailedEvent> failures(
+      ServingCluster cluster, Group group) {
+    var consuming =
+        new AuthorizationContext(resolver.authorization().permissions(), Action.CONSUME);
+    ClockReading now = cluster.clock().now();
+    Map<PollResult.NamedPartition, FailedEvent> failures = new HashMap<>();
+    for (Failure failure : coordinators.runtimeFor(cluster, group.name()).failures().list(group)) {
+      Optional<String> topic = cluster.view().topic(failure.partition().topicId()).map(Topic::name);
+      if (topic.isPresent()) {
+        boolean mayConsume =
+            consuming.allowsTopicInGroup(cluster.name(), topic.get(), group.name());
+        failures.put(
+            new PollResult.NamedPartition(topic.get(), failure.partition().partition()),
+            new FailedEvent(
+                failure.offset(),
+                Optional.of(failure.error()).filter(_ -> mayConsume),
+                failure.count(),
+                Instant.ofEpochMilli(now.toWallMs(failure.firstMs())),
+                Instant.ofEpochMilli(now.toWallMs(failure.lastMs()))));
+      }
+    }
+    return failures;
   }
 
   /** Returns the summary of a group, for listings. */

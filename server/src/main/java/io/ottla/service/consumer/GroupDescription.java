@@ -3,7 +3,9 @@ package io.ottla.service.consumer;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.state.group.model.MemberClient;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -61,6 +63,17 @@ public record GroupDescription(
    *
    * @param owner the consumer id of the member that owns the partition; empty if no HTTP consumer
    *     owns it
+   * @param failure the uncommitted event on which a consumer has failed, if one was reported
    */
-  public record OwnedPartition(PartitionProgress progress, OptionalLong owner) {}
+  public record OwnedPartition(
+      PartitionProgress progress, OptionalLong owner, Optional<FailedEvent> failure) {}
+
+  /**
+   * An event on which the group's consumers have failed.
+   *
+   * @param error that of the latest report; empty unless the principal may consume the event
+   * @param count the number of reports
+   */
+  public record FailedEvent(
+      long offset, Optional<String> error, long count, Instant firstAt, Instant lastAt) {}
 }

@@ -93,6 +93,7 @@ public final class CoordinatorRuntime {
   private final CoordinatorWriter writer;
   private final IdleTracker requestTracker;
   private final WaitingPolls polls = new WaitingPolls();
+  private final FailureReports failures;
 
   private final Object lock = new Object();
   private @Nullable ActiveCoordinator activeCoordinator;
@@ -108,6 +109,7 @@ public final class CoordinatorRuntime {
     this.dataGroup = dataGroup;
     this.clock = clock;
     this.writer = new CoordinatorWriter(cluster, dataGroup, clock);
+    this.failures = new FailureReports(new ClusterLogs(cluster), cluster.clock()::millis);
   }
 
   /**
@@ -171,6 +173,16 @@ public final class CoordinatorRuntime {
   /** Returns the registry of blocked polls for this coordinator's groups. */
   public WaitingPolls polls() {
     return polls;
+  }
+
+  /** Returns the failures that consumers have reported to this node. */
+  public FailureReports failures() {
+    return failures;
+  }
+
+  void removeEndedFailures() {
+    failures.removeEnded(
+        name -> dataGroup.localLeader().flatMap(leader -> leader.groups().group(name)));
   }
 
   /**

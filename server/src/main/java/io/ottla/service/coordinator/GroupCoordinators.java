@@ -40,14 +40,13 @@ import org.slf4j.LoggerFactory;
 public final class GroupCoordinators implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinators.class);
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
-  private static final Duration ORPHAN_CLEANUP_INTERVAL = Duration.ofMinutes(10);
+  private static final Duration CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
   private final TopicResolver resolver;
   private final Function<ServingCluster, GuardedClock> clocks;
   private final Map<RuntimeKey, CoordinatorRuntime> runtimes = new ConcurrentHashMap<>();
-  private final RecurringTask orphanCleanup =
-      new RecurringTask(
-          "orphan-consumer-cleanup", ORPHAN_CLEANUP_INTERVAL, this::deleteOrphanConsumers);
+  private final RecurringTask cleanup =
+      new RecurringTask("consumer-cleanup", CLEANUP_INTERVAL, this::cleanUp);
   private final RecurringTask timer;
   private final PauseDetector pauses;
   private long lastRunNanos = System.nanoTime(); // timer thread only
@@ -79,7 +78,7 @@ public final class GroupCoordinators implements AutoCloseable {
       TopicResolver resolver, Function<ServingCluster, GuardedClock> clocks, PauseDetector pauses) {
     GroupCoordinators coordinators = new GroupCoordinators(resolver, clocks, pauses);
     coordinators.timer.start(Thread.ofVirtual());
-    coordinators.orphanCleanup.start(Thread.ofVirtual());
+    coordinators.cleanup.start(Thread.ofVirtual());
     coordinators.crossCoordinatorRequests().registerHandlers();
     return coordinators;
   }
@@ -171,6 +170,11 @@ public final class GroupCoordinators implements AutoCloseable {
         removed.close();
       }
     }
+  }
+
+  private void cleanUp() {
+    runtimes.values().forEach(CoordinatorRuntime::removeEndedFailures);
+    deleteOrphanConsumers();
   }
 
   /** Deletes old consumers that are not a member of any group. */
@@ -273,7 +277,7 @@ public final class GroupCoordinators implements AutoCloseable {
   @Override
   public void close() {
     timer.close();
-    orphanCleanup.close();
+    cleanup.close();
     runtimes.values().forEach(CoordinatorRuntime::close);
   }
 }

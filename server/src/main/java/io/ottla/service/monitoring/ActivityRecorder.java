@@ -9,8 +9,10 @@ import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.ClusterActivity;
+import io.ottla.service.monitoring.history.GroupSample;
 import io.ottla.service.monitoring.history.Interval;
 import io.ottla.service.monitoring.history.TrafficSample;
+import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -50,7 +52,7 @@ public final class ActivityRecorder implements AutoCloseable {
   private final Clocks clocks;
   private final long startNanos;
   private final ActivityHistory history;
-  private final ClusterSamples<Map<String, Long>> lagSamples = new ClusterSamples<>();
+  private final ClusterSamples<Map<String, GroupSample>> groupSamples = new ClusterSamples<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
   /** Number of intervals that had elapsed at the last sample. Confined to the sampling thread. */
@@ -235,21 +237,30 @@ public final class ActivityRecorder implements AutoCloseable {
               isTotalKnown ? Optional.of(total) : Optional.empty(),
               isComplete,
               topics,
-              lagSamples.get(cluster, () -> lags(cluster)),
+              groupSamples.get(cluster, () -> sampleGroups(cluster)),
               previous.flatMap(interval -> interval.activityOf(cluster.id()))));
     }
     return new Interval(
         (current.get(LOCAL_NODE).atNanos - earlier.get(LOCAL_NODE).atNanos) / 1e9, activities);
   }
 
-  private static Map<String, Long> lags(ServingCluster cluster) {
+  private static Map<String, GroupSample> sampleGroups(ServingCluster cluster) {
     GroupLags groupLags = new GroupLags(cluster);
-    Map<String, Long> lags = new HashMap<>();
+    Map<String, GroupSample> samples = new HashMap<>();
     for (Group group : NamedGroups.listAll(cluster)) {
       GroupLags.sum(groupLags.lagByTopic(group).values())
-          .ifPresent(lag -> lags.put(group.name(), lag));
+          .ifPresent(lag -> samples.put(group.name(), sampleGroup(group, lag)));
     }
-    return lags;
+    return samples;
+  }
+
+  private static GroupSample sampleGroup(Group group, long lag) {
+    long committed = 0;
+    for (CommittedOffset offset : group.offsets().values()) {
+      // Kafka clients can commit any number.
+      committed += Math.clamp(offset.offset(), 0, Long.MAX_VALUE - committed);
+    }
+    return new GroupSample(lag, group.offsets().size(), committed);
   }
 
   /** Stops the sampling thread without interrupting a sample in progress. */

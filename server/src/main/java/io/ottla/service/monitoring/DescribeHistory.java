@@ -11,8 +11,11 @@ import io.ottla.service.consumer.offset.DescribeOffsets;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.ClusterActivity;
+import io.ottla.service.monitoring.history.GroupSample;
 import io.ottla.service.monitoring.history.TrafficSample;
 import io.ottla.state.group.model.Group;
+import io.ottla.state.metadata.Topic;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -21,7 +24,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Returns the last hour of traffic for a cluster or topic, or of lag for a consumer group.
+ * Returns the last hour of traffic for a cluster or topic, or of progress for a consumer group.
  * Thread-safe.
  */
 public final class DescribeHistory {
@@ -43,6 +46,19 @@ public final class DescribeHistory {
    * @param intervals one value per interval, oldest first; empty where unknown
    */
   public record History<T>(long untilMs, List<Optional<T>> intervals) {}
+
+  /**
+   * The progress of a consumer group in the last hour. Each list is like that of a {@link History}.
+   *
+   * @param lag the total lag at the end of each interval
+   * @param published the number of events that were published to the group's present topics
+   * @param consumed the number of offsets by which its committed offsets advanced
+   */
+  public record GroupHistory(
+      long untilMs,
+      List<Optional<Long>> lag,
+      List<Optional<Long>> published,
+      List<Optional<Long>> consumed) {}
 
   /** Returns the combined traffic of the cluster's topics that the principal may see. */
   public ServiceResult<History<TrafficSample>> clusterTraffic(Optional<String> cluster) {
@@ -80,10 +96,10 @@ public final class DescribeHistory {
   }
 
   /**
-   * Returns a group's total lag at the end of each interval. All values are empty unless the
-   * principal may see all of the group's topics.
+   * Returns a group's progress. All values are empty unless the principal may see all of the
+   * group's topics.
    */
-  public ServiceResult<History<Long>> groupLag(Optional<String> cluster, String group) {
+  public ServiceResult<GroupHistory> groupProgress(Optional<String> cluster, String group) {
     return resolver
         .cluster(cluster)
         .then(
@@ -92,22 +108,38 @@ public final class DescribeHistory {
                   resolver.authorization().checkGroup(servingCluster, group);
               return forbidden.isPresent()
                   ? ServiceResult.rejected(forbidden.get())
-                  : LeaderRetry.call(servingCluster, () -> lagHistory(servingCluster, group));
+                  : LeaderRetry.call(servingCluster, () -> findGroup(servingCluster, group))
+                      .map(found -> groupHistory(servingCluster, found));
             });
   }
 
-  private ServiceResult<History<Long>> lagHistory(ServingCluster cluster, String group) {
-    return findGroup(cluster, group)
-        .then(
-            groupState -> {
-              // Only the total over all topics is recorded, so it cannot be filtered by permission.
-              List<String> topics =
-                  List.copyOf(new GroupLags(cluster).lagByTopic(groupState).keySet());
-              boolean isAuthorized =
-                  resolver.authorization().checkTopics(cluster.name(), topics, group).isEmpty();
-              return ServiceResult.ok(
-                  buildHistory(cluster, activity -> activity.lag(group).filter(_ -> isAuthorized)));
-            });
+  private GroupHistory groupHistory(ServingCluster cluster, Group group) {
+    // Only the totals over all topics are recorded, so they cannot be filtered by permission.
+    List<String> topics = List.copyOf(new GroupLags(cluster).lagByTopic(group).keySet());
+    boolean isAuthorized =
+        resolver.authorization().checkTopics(cluster.name(), topics, group.name()).isEmpty();
+    Set<UUID> topicIds =
+        topics.stream()
+            .flatMap(name -> cluster.view().topic(name).stream())
+            .map(Topic::id)
+            .collect(Collectors.toSet());
+    History<ClusterActivity> history =
+        buildHistory(cluster, activity -> Optional.of(activity).filter(_ -> isAuthorized));
+    List<Optional<Long>> lag = new ArrayList<>();
+    List<Optional<Long>> published = new ArrayList<>();
+    List<Optional<Long>> consumed = new ArrayList<>();
+    Optional<GroupSample> previous = Optional.empty();
+    for (Optional<ClusterActivity> activity : history.intervals()) {
+      Optional<GroupSample> sample = activity.flatMap(found -> found.ofGroup(group.name()));
+      lag.add(sample.map(GroupSample::lag));
+      published.add(
+          activity
+              .flatMap(found -> found.ofTopics(topicIds::contains))
+              .map(TrafficSample::publishedEvents));
+      consumed.add(previous.flatMap(earlier -> sample.flatMap(now -> now.committedSince(earlier))));
+      previous = sample;
+    }
+    return new GroupHistory(history.untilMs(), lag, published, consumed);
   }
 
   private static ServiceResult<Group> findGroup(ServingCluster cluster, String name) {

@@ -94,6 +94,14 @@ public sealed interface GroupRequest {
     }
   }
 
+  /**
+   * Advances the committed offset of a partition by one, whether or not the group is active.
+   *
+   * @param next the offset after the skipped event
+   */
+  record Skip(String group, TopicPartition partition, OffsetToCommit next)
+      implements GroupRequest {}
+
   /** Deletes a group that has no active members. */
   record Delete(String group) implements GroupRequest {}
 

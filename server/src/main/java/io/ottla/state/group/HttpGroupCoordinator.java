@@ -448,6 +448,24 @@ public final class HttpGroupCoordinator {
   }
 
   /**
+   * Commits past the event at the committed offset. Members keep their positions, and their commits
+   * by position or cursor cannot undo it.
+   */
+  public Decision<Committed> skip(GroupRequest.Skip request, LogBounds bounds, long nowMs) {
+    groups.refreshOffsets(request.group());
+    GroupDraft draft = groups.draft(request.group());
+    if (draft.group().isEmpty()) {
+      return Decision.denied(new GroupError.UnknownGroup(request.group()));
+    }
+    Optional<GroupError> error =
+        GroupChecks.checkHttpProtocol(draft.group())
+            .or(() -> OffsetCommits.skip(draft, request, bounds, nowMs));
+    return error.isPresent()
+        ? Decision.denied(error.get())
+        : grant(draft, OffsetCommits.committedOffsets(draft.group(), Set.of(request.partition())));
+  }
+
+  /**
    * Deletes a group, including its inactive members and committed offsets. Rejected if any member
    * is active.
    */

@@ -142,6 +142,24 @@ class AnyNodeTest {
   }
 
   @Test
+  void everyNodeAcceptsShowsAndSkipsAFailure() {
+    String join = "{'topics':['$'],'group':'$','session_timeout_ms':3600000}";
+    long id = send("POST", "/consumer", join).ok(201).required("consumer_id").asLong();
+    for (int offset = 0; offset < nodes.ids().size(); offset++) {
+      send("POST", "/events?topic=$", "{'partition':0,'value':1}").ok(201);
+      String position = "{'topic':'$','partition':0,'offset':" + offset;
+
+      assertThat(send("POST", "/consumer/" + id + "/failure", position + ",'error':'e'}").status())
+          .isEqualTo(204);
+
+      for (int _ : nodes.ids()) {
+        assertThat(get("/group/$").at("/partitions/0/failure/offset").asInt(-1)).isEqualTo(offset);
+      }
+      send("POST", "/group/$/skip", position + "}").ok(200);
+    }
+  }
+
+  @Test
   void everyNodeReportsTheReplicatedLimitsAndDeletesProducers() {
     for (int node : nodes.ids()) {
       JsonNode report = get("/limits");

@@ -98,6 +98,29 @@ class HistoryTest {
     assertThat(cluster.get("read_events").get(0).isNull()).isTrue();
   }
 
+  @Test
+  @Tag("soak")
+  void historyOfAGroupHasWhatWasPublishedAndCommitted() {
+    api.post("/topic", "{\"name\":\"rates\",\"partitions\":1}").ok(201);
+    String reset =
+        "{\"group\":\"r\",\"topic\":\"rates\",\"offsets\":[{\"partition\":0,\"offset\":%d}]}";
+    api.post("/offset", reset.formatted(0)).ok(200);
+    await().until(() -> nonNullValues(api.get("/history?group=r").ok(200).get("lag")).contains(0L));
+
+    for (int i = 0; i < 3; i++) {
+      api.post("/events", "{\"topic\":\"rates\",\"value\":1}").ok(201);
+    }
+    api.post("/offset", reset.formatted(2)).ok(200);
+
+    await()
+        .untilAsserted(
+            () -> {
+              JsonNode history = api.get("/history?group=r").ok(200);
+              assertThat(sum(history.get("published_events"))).isEqualTo(3);
+              assertThat(sum(history.get("consumed_events"))).isEqualTo(2);
+            });
+  }
+
   /**
    * Polls until an event arrives and returns the cursor after it. A poll may be empty while its
    * partitions have no leader.

@@ -120,6 +120,9 @@ class PermissionsTest {
       GET /consumer/1 | odr
       POST /consumer/1/heartbeat | or
       POST /consumer/1/seek {"to":"earliest"} | or
+      POST /consumer/1/failure {"topic":"orders","partition":0,"offset":0,"error":"e"} | or
+      POST /group/billing/skip {"topic":"orders","partition":0,"offset":9} | or
+      POST /group/else/skip {"topic":"orders","partition":0,"offset":9} | o
       DELETE /consumer/999 | ors
       GET /group | odrws
       GET /group?view=summary | odrws
@@ -305,6 +308,23 @@ class PermissionsTest {
     assertThat(send("d", "GET /webhook/hook").body())
         .contains("orders")
         .doesNotContain("whsec_", "hidden");
+  }
+
+  @Test
+  void errorOfAFailedEventRequiresPermissionToConsumeIt() throws Exception {
+    createToken("fails", Permissions.parse("consume:failing@fails"));
+    createToken("watches", Permissions.parse("describe:failing"));
+    assertThat(status("a", "POST /topic?name=failing&partitions=1")).isEqualTo(201);
+    assertThat(status("a", "POST /events {\"topic\":\"failing\",\"value\":1}")).isEqualTo(201);
+    String id = consumerId("fails", "{\"topics\":[\"failing\"],\"group\":\"fails\"}");
+    String report = "/failure?topic=failing&partition=0&offset=0&error=private";
+
+    assertThat(status("fails", "POST /consumer/" + id + report)).isEqualTo(204);
+
+    assertThat(send("fails", "GET /group/fails").body()).contains("private");
+    assertThat(send("watches", "GET /group/fails").body())
+        .contains("first_at")
+        .doesNotContain("private");
   }
 
   @Test

@@ -441,8 +441,8 @@ class ResponseJsonTest {
                     List.of(),
                     List.of(LIKED_1))),
             List.of(
-                new OwnedPartition(PROGRESS, OptionalLong.of(7)),
-                new OwnedPartition(NO_PROGRESS, OptionalLong.empty())),
+                new OwnedPartition(PROGRESS, OptionalLong.of(7), Optional.empty()),
+                new OwnedPartition(NO_PROGRESS, OptionalLong.empty(), Optional.empty())),
             5,
             12);
 
@@ -457,9 +457,10 @@ class ResponseJsonTest {
             "active":false,"last_seen_at":"2025-10-09T08:53:20Z","topics":["liked","seen"],\
             "session_timeout_ms":10000,"auto_commit":true,"assignment":[],"revoking":[{"topic":"liked",\
             "partition":1}]}],"partitions":[{"topic":"liked","partition":0,"consumer_id":7,"position":5,\
-            "committed":4,"end_offset":9,"last_stable_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"consumer_id":null,\
-            "position":null,"committed":null,"end_offset":0,"last_stable_offset":0,"lag":0,"lag_ms":0}],"lag":5,"lag_ms":70,\
-            "offsets_topic":"__consumer_offsets","offsets_partition":12}
+            "committed":4,"end_offset":9,"last_stable_offset":9,"lag":5,"lag_ms":70,"failure":null},\
+            {"topic":"liked","partition":1,"consumer_id":null,\
+            "position":null,"committed":null,"end_offset":0,"last_stable_offset":0,"lag":0,"lag_ms":0,"failure":null}],\
+            "lag":5,"lag_ms":70,"offsets_topic":"__consumer_offsets","offsets_partition":12}
             """);
   }
 

@@ -109,6 +109,8 @@ final class RouteSamples {
       POST /consumer {"topics":["mine"],"group":"mine-others"}
       POST /consumer/@consumer/heartbeat
       POST /consumer/@consumer/seek {"offsets":[{"topic":"mine","partition":0,"offset":0}]}
+      POST /consumer/@consumer/failure {"topic":"mine","partition":0,"offset":0,"error":"e"}
+      POST /group/mine-none/skip {"topic":"mine","partition":0,"offset":0}
       DELETE /consumer/999999
       POST /offset {"consumer_id":@consumer,"offsets":[{"topic":"mine","partition":0,"offset":0,"metadata":"m"}]}
       DELETE /offset?group=mine-none&topic=mine

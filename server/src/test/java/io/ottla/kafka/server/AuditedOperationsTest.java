@@ -82,6 +82,8 @@ class AuditedOperationsTest {
       POST /topic?name=jobs&partitions=1
         changed topic.create c1/jobs partitions=1 retention_hours=168
       POST /events {'topic':'jobs','key':'s3cr3t','value':'s3cr3t'}
+      POST /group/none/skip {'topic':'jobs','partition':0,'offset':0}
+        failed offset.reset c1/none skipped=jobs-0=0 group_not_found
       POST /topic/jobs/erasures {'keys':['s3cr3t-absent']}
         changed topic.erase c1/jobs keys=1 cancelled_jobs=0 id=*
       POST /queue?name=q&order=key {'topics':['jobs']}
@@ -234,7 +236,7 @@ class AuditedOperationsTest {
       GET /topic, GET /topic/{name}, GET /topic/{name}/volume, GET /topic/{name}/rejections,
       GET /topic/{name}/erasures, GET /topic/{name}/erasures/{id},
       POST /events, GET /events, GET /search, POST /producer, GET /producer, POST /transaction, GET /transaction,
-      POST /consumer, GET /consumer, GET /consumer/{id}, DELETE /consumer/{id},
+      POST /consumer, GET /consumer, GET /consumer/{id}, DELETE /consumer/{id}, POST /consumer/{id}/failure,
       POST /consumer/{id}/heartbeat, POST /consumer/{id}/seek, GET /offset, GET /group, GET /group/{name},
       GET /queue, GET /queue/{name}, POST /queue/{name}/take, POST /queue/{name}/ack,
       GET /queue/{name}/jobs, GET /queue/{name}/history, GET /webhook/{name}/attempts,

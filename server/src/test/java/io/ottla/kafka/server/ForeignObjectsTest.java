@@ -120,6 +120,9 @@ class ForeignObjectsTest {
       GET /consumer/$member
       POST /consumer/$standalone/heartbeat
       POST /consumer/$standalone/seek {'to':'latest'}
+      POST /consumer/$member/failure {'topic':'orders','partition':0,'offset':0,'error':'e'}
+      POST /group/victim-group/skip {'topic':'orders','partition':0,'offset':0}
+      POST /group/consumer-$standalone/skip {'topic':'orders','partition':0,'offset':0}
       DELETE /consumer/$member
       GET /group/consumer-$standalone
       DELETE /group/victim-group

@@ -14,22 +14,23 @@ import java.util.function.Predicate;
  * when the history exceeds its memory limit.
  */
 public final class ClusterActivity {
-  private static final int COLUMNS = 4;
+  private static final int TOPIC_COLUMNS = 4;
+  private static final int GROUP_COLUMNS = 3;
 
   private final Optional<TrafficSample> total;
   private final boolean isComplete;
   private final PackedRows<UUID> topics;
-  private final PackedRows<String> lags;
+  private final PackedRows<String> groups;
 
   private ClusterActivity(
       Optional<TrafficSample> total,
       boolean isComplete,
       PackedRows<UUID> topics,
-      PackedRows<String> lags) {
+      PackedRows<String> groups) {
     this.total = total;
     this.isComplete = isComplete;
     this.topics = topics;
-    this.lags = lags;
+    this.groups = groups;
   }
 
   /**
@@ -38,7 +39,7 @@ public final class ClusterActivity {
    * @param total the traffic of all topics; empty if unknown
    * @param isComplete whether {@code topics} contains every topic that had traffic
    * @param topics the traffic by topic id; topics without traffic may be omitted
-   * @param lags the lag of each consumer group at the end of the interval
+   * @param groups the progress of each consumer group at the end of the interval
    * @param previous the activity in the previous interval, if any, whose key lists are reused to
    *     save memory
    */
@@ -46,7 +47,7 @@ public final class ClusterActivity {
       Optional<TrafficSample> total,
       boolean isComplete,
       Map<UUID, TrafficSample> topics,
-      Map<String, Long> lags,
+      Map<String, GroupSample> groups,
       Optional<ClusterActivity> previous) {
     List<UUID> activeTopics = new ArrayList<>();
     topics.forEach(
@@ -61,20 +62,24 @@ public final class ClusterActivity {
         isComplete,
         PackedRows.of(
             activeTopics,
-            COLUMNS,
+            TOPIC_COLUMNS,
             topic -> toRow(topics.get(topic)),
             previous.map(activity -> activity.topics).orElse(PackedRows.empty())),
         PackedRows.of(
-            lags.keySet().stream().sorted().toList(),
-            1,
-            group -> new long[] {lags.get(group)},
-            previous.map(activity -> activity.lags).orElse(PackedRows.empty())));
+            groups.keySet().stream().sorted().toList(),
+            GROUP_COLUMNS,
+            group -> toRow(groups.get(group)),
+            previous.map(activity -> activity.groups).orElse(PackedRows.empty())));
   }
 
   private static long[] toRow(TrafficSample traffic) {
     return new long[] {
       traffic.publishedEvents(), traffic.publishedBytes(), traffic.readEvents(), traffic.readBytes()
     };
+  }
+
+  private static long[] toRow(GroupSample group) {
+    return new long[] {group.lag(), group.partitions(), group.committed()};
   }
 
   private static TrafficSample fromRow(long[] row) {
@@ -88,7 +93,7 @@ public final class ClusterActivity {
 
   /** Returns the estimated heap size of the details. */
   int detailBytes() {
-    return topics.sizeBytes() + lags.sizeBytes();
+    return topics.sizeBytes() + groups.sizeBytes();
   }
 
   /** Returns the traffic of all topics; empty if it is not known. */
@@ -122,6 +127,11 @@ public final class ClusterActivity {
 
   /** Returns the lag of a consumer group at the end of the interval; empty if it is not known. */
   public Optional<Long> lag(String group) {
-    return lags.row(group).map(row -> row[0]);
+    return ofGroup(group).map(GroupSample::lag);
+  }
+
+  /** Returns a consumer group's progress at the end of the interval; empty if it is not known. */
+  public Optional<GroupSample> ofGroup(String group) {
+    return groups.row(group).map(row -> new GroupSample(row[0], row[1], row[2]));
   }
 }

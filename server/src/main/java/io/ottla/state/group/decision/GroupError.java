@@ -58,6 +58,9 @@ public sealed interface GroupError {
    */
   record FilterDiffers(String memberId) implements GroupError {}
 
+  /** The event to skip is not at the committed offset. */
+  record NotNextEvent(TopicPartition partition, long committedOffset) implements GroupError {}
+
   /** The group has active members. */
   record GroupActive() implements GroupError {}
 }

@@ -2593,6 +2593,133 @@ paths:
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
 
+  /consumer/{id}/failure:
+    parameters:
+      - $ref: '#/components/parameters/ConsumerId'
+    post:
+      operationId: reportFailure
+      tags: [Consumers]
+      x-stability: experimental
+      summary: Report an event that the consumer could not process
+      description: |
+        The group's description and the list of problems then show the event, also after the consumer has left. The report ends when the
+        partition's committed offset is next written, when the event is deleted, when an erasure in its topic completes, or after a day.
+        It is kept only in the coordinator's memory, so a restart or an election loses it until it is repeated.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [topic, partition, offset, error]
+              properties:
+                topic: {type: string}
+                partition: {type: integer, minimum: 0, maximum: 1000000}
+                offset: {description: The offset of the event, type: integer, format: int64, minimum: 0}
+                error: {type: string, maxLength: 200}
+                cursor:
+                  description: |
+                    The cursor of the response that delivered the event. With it, the request also commits the partition up to the event,
+                    which can then be skipped. Omit it unless all earlier events of the partition are processed.
+                  type: [string, 'null']
+            example: {topic: liked, partition: 1, offset: 1, error: 'KeyError: user'}
+      responses:
+        '204': {description: The failure was recorded}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`consumer_not_found`, `group_not_found` or `topic_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [consumer_not_found, group_not_found, topic_not_found]
+        '409':
+          description: '`not_assigned`, `group_protocol`, or `not_blocked`: the event was deleted, or the group has committed past it'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [group_protocol, not_assigned, not_blocked]
+        '422':
+          description: '`partition_out_of_range`, or `offset_beyond_end`: the partition has no such event yet'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [offset_beyond_end, partition_out_of_range]
+        '429': {$ref: '#/components/responses/TooManyConsumers'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /group/{name}/skip:
+    parameters:
+      - name: name
+        in: path
+        required: true
+        description: The name of the group
+        schema: {type: string}
+        example: g1
+    post:
+      operationId: skipEvent
+      tags: [Groups]
+      x-stability: experimental
+      summary: Skip the event that blocks a group
+      description: |
+        Commits past one event, which must have a reported failure and be at the committed offset. The group may have active members.
+        One that has already received the event may fail on it once more.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [topic, partition, offset]
+              properties:
+                cluster: {description: The cluster of the topic, type: [string, 'null']}
+                topic: {type: string}
+                partition: {type: integer, minimum: 0, maximum: 1000000}
+                offset: {description: The offset of the event, type: integer, format: int64, minimum: 0}
+            example: {topic: liked, partition: 1, offset: 1}
+      responses:
+        '200':
+          description: The new committed offset
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [group, committed]
+                properties:
+                  group: {type: string}
+                  committed: {type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
+              example: {group: g1, committed: [{topic: liked, partition: 1, offset: 2}]}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404':
+          description: '`cluster_not_found`, `group_not_found` or `topic_not_found`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [cluster_not_found, group_not_found, topic_not_found]
+        '409':
+          description: '`not_blocked`: the event has no reported failure, or is not at the committed offset; or `group_protocol`'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [group_protocol, not_blocked]
+        '422':
+          description: '`partition_out_of_range`, or `offset_beyond_end`: the event was lost in a recovery'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [offset_beyond_end, partition_out_of_range]
+        '429': {$ref: '#/components/responses/TooManyConsumers'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
   /transaction:
     post:
       operationId: transact
@@ -4832,7 +4959,7 @@ paths:
           schema: {type: string}
         - name: group
           in: query
-          description: Returns the lag of this consumer group, in events
+          description: Returns the lag and the progress of this consumer group, in events
           schema: {type: string}
       responses:
         '200':
@@ -7016,11 +7143,15 @@ components:
 
     LagHistory:
       type: object
-      required: [interval_ms, until, lag]
+      required: [interval_ms, until, lag, published_events, consumed_events]
       properties:
         interval_ms: {type: integer}
         until: {description: End of the last interval, type: string, format: date-time}
         lag: {$ref: '#/components/schemas/TimeSeries'}
+        published_events: {description: The events published to the group's topics, $ref: '#/components/schemas/TimeSeries'}
+        consumed_events:
+          description: How far the committed offsets advanced; `null` if they moved backwards, or a partition got its first commit
+          $ref: '#/components/schemas/TimeSeries'
 
     TimeSeries:
       description: One sample per interval, oldest first; `null` if not measured
@@ -7603,7 +7734,7 @@ components:
           type: array
           items:
             type: object
-            required: [topic, partition, consumer_id, position, committed, end_offset, last_stable_offset, lag, lag_ms]
+            required: [topic, partition, consumer_id, position, committed, end_offset, last_stable_offset, lag, lag_ms, failure]
             properties:
               consumer_id: {description: 'The id of the assigned consumer, or `null`', type: [integer, 'null'], format: int64}
               topic: {type: string}
@@ -7617,6 +7748,17 @@ components:
                 description: 'The age of the oldest uncommitted event, in milliseconds; `null` if unknown'
                 type: [integer, 'null']
                 format: int64
+              failure:
+                description: The uncommitted event on which a consumer has reported a failure, or `null`
+                x-stability: experimental
+                type: [object, 'null']
+                required: [offset, error, count, first_at, last_at]
+                properties:
+                  offset: {type: integer, format: int64}
+                  error: {description: That of the latest report; `null` without permission to consume the topic in this group, type: [string, 'null']}
+                  count: {description: The number of reports, type: integer, format: int64}
+                  first_at: {type: string, format: date-time}
+                  last_at: {type: string, format: date-time}
         lag: {description: 'The total lag of all partitions, in events', type: integer, format: int64}
         lag_ms: {description: The maximum `lag_ms` of all partitions; `null` if any is unknown, type: [integer, 'null'], format: int64}
         offsets_topic: {description: The internal topic that stores the group's committed offsets, type: string}

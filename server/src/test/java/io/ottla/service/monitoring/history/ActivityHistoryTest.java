@@ -52,23 +52,33 @@ class ActivityHistoryTest {
   void countsOfAnyMagnitudeRoundTrip() {
     Random random = new Random(7);
     Map<UUID, TrafficSample> topics = new HashMap<>();
-    Map<String, Long> lags = new HashMap<>();
+    Map<String, GroupSample> groups = new HashMap<>();
     for (int i = 0; i < 300; i++) {
       topics.put(
           topicId(i),
           new TrafficSample(
               randomCount(random), randomCount(random), randomCount(random), randomCount(random)));
-      lags.put("g" + i, randomCount(random));
+      groups.put(
+          "g" + i, new GroupSample(randomCount(random), randomCount(random), randomCount(random)));
     }
 
-    ClusterActivity activity = interval(topics, lags).activityOf(CLUSTER).orElseThrow();
+    ClusterActivity activity = interval(topics, groups).activityOf(CLUSTER).orElseThrow();
 
     topics.forEach((id, sample) -> assertThat(activity.ofTopic(id)).contains(sample));
-    lags.forEach((group, lag) -> assertThat(activity.lag(group)).hasValue(lag));
+    groups.forEach((group, sample) -> assertThat(activity.ofGroup(group)).hasValue(sample));
     assertThat(activity.ofTopics(_ -> true))
         .isEqualTo(topics.values().stream().reduce(TrafficSample::plus));
     assertThat(activity.ofTopic(topicId(300))).contains(TrafficSample.ZERO);
     assertThat(activity.lag("nobody")).isEmpty();
+  }
+
+  @Test
+  void progressOfAGroupIsUnknownAfterARewindOrAFirstCommit() {
+    var earlier = new GroupSample(9, 2, 100);
+
+    assertThat(new GroupSample(4, 2, 130).committedSince(earlier)).contains(30L);
+    assertThat(new GroupSample(99, 2, 10).committedSince(earlier)).isEmpty();
+    assertThat(new GroupSample(4, 3, 5000).committedSince(earlier)).isEmpty();
   }
 
   /** Returns a random number of at most 53 bits, so that sums do not overflow a long. */
@@ -83,7 +93,7 @@ class ActivityHistoryTest {
       topics.put(topicId(i), new TrafficSample(50_000, 50_000_000, 50_000, 50_000_000));
     }
     for (int i = 0; i < ActivityHistory.INTERVAL_COUNT; i++) {
-      history.add(Optional.of(interval(topics, Map.of("g", 7L))), i);
+      history.add(Optional.of(interval(topics, Map.of("g", new GroupSample(7, 1, 1)))), i);
     }
 
     List<ClusterActivity> activities =
@@ -102,7 +112,7 @@ class ActivityHistoryTest {
             activity -> activity.ofTopic(topicId(1)).equals(Optional.of(topics.get(topicId(1)))));
   }
 
-  private Interval interval(Map<UUID, TrafficSample> topics, Map<String, Long> lags) {
+  private Interval interval(Map<UUID, TrafficSample> topics, Map<String, GroupSample> groups) {
     Optional<ClusterActivity> previous =
         history.snapshot().last().flatMap(interval -> interval.activityOf(CLUSTER));
     return new Interval(
@@ -114,7 +124,7 @@ class ActivityHistoryTest {
                     topics.values().stream().reduce(TrafficSample.ZERO, TrafficSample::plus)),
                 true,
                 topics,
-                lags,
+                groups,
                 previous)));
   }
 
