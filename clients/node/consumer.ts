@@ -26,7 +26,10 @@ export async function consume<T>(transport: Transport, topic: string, options: C
       for (let page; (page = await member.poll<T>(cursor)); ) {
         const pageCursor = page.cursor;
         const handleAndRecord = async (event: StoredEvent<T>) => {
-          await runHandler(handle, event);
+          await runHandler(handle, event).catch((error) => {
+            member.recordFailure(event, error, pageCursor);
+            throw error;
+          });
           commits.addEvent(event, pageCursor);
         };
         if (await handlePage(member, page, shutdown, handleAndRecord)) {
@@ -62,7 +65,17 @@ async function transformPages<T>(transport: Transport, member: Member, shutdown:
   let maxEvents: number | undefined;
   for (let page; (page = await member.poll<T>(cursor, maxEvents)); ) {
     const results: TransactionEvent[][] = [];
-    const isComplete = await handlePage(member, page, shutdown, async (event) => results.push(await resultsOf(convert, event)));
+    const { events, cursor: pageCursor } = page;
+    const isComplete = await handlePage(member, page, shutdown, async (event) => {
+      try {
+        results.push(await resultsOf(convert, event));
+      } catch (error) {
+        // The results of earlier events are discarded, so those events must stay uncommitted.
+        const isFirstOfPartition = events.find(({ partition }) => partition === event.partition) === event;
+        member.recordFailure(event, error, isFirstOfPartition ? pageCursor : undefined);
+        throw error;
+      }
+    });
     // Only a whole page can be committed. A page of one event ensures progress if pages are interrupted again and again.
     maxEvents = isComplete ? undefined : 1;
     if (!isComplete || page.cursor === cursor) continue;

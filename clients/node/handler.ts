@@ -4,6 +4,8 @@ import { traceContextOf, withTraceContext } from './trace.js';
 /** Application code that processes one event. It may return a promise or an array of promises, which is awaited. @stable */
 export type Handler<E> = (event: E) => unknown;
 
+const MAX_REASON_CHARS = 200;
+
 /** Reports a handler whose code does not run when it is called. This is no fault of the event. */
 export class UnusableHandler extends TypeError {}
 
@@ -19,4 +21,19 @@ export async function runHandler<E extends NewEvent>(handle: Handler<E>, event: 
     await Promise.allSettled(result);
     await Promise.all(result);
   }
+}
+
+/** Converts any thrown value to text. */
+export function describe(thrown: unknown): string {
+  try {
+    const text = String(thrown);
+    return text === '[object Object]' ? String(JSON.stringify(thrown)) : text;
+  } catch {
+    return 'a value that cannot be converted to text';
+  }
+}
+
+/** Describes a failure in text that the server accepts: short, and without unpaired surrogates. */
+export function reasonOf(thrown: unknown): string {
+  return [...describe(thrown).replace(/\p{Surrogate}/gu, '?')].slice(0, MAX_REASON_CHARS).join('');
 }

@@ -1,6 +1,7 @@
 import { NO_CONTENT } from './endpoint.js';
 import { OttlaError } from './errors.js';
 import { extractId, type StoredEvent } from './events.js';
+import { reasonOf, UnusableHandler } from './handler.js';
 import { type Page, POLL_WAIT_MS, type ReadOptions, SkipLog } from './reader.js';
 import type { Shutdown } from './shutdown.js';
 import type { Transport } from './transport.js';
@@ -23,6 +24,7 @@ export type GroupPage<T> = Omit<Page<T>, 'events'> & Membership & { events: Stor
 type Instant = { monotonicMs: number; wallMs: number };
 
 const DEFAULT_SESSION_TIMEOUT_MS = 45_000;
+const REPORT_TIMEOUT_MS = 2000;
 
 /**
  * A member of a consumer group. It sends heartbeats until it leaves.
@@ -45,6 +47,8 @@ export class Member {
   #hasLapsed = false;
   /** The partitions that no response has withdrawn since the page was requested. Undefined stands for all. */
   #usablePartitions: Set<number> | undefined;
+  /** The failure to report before leaving. */
+  #failure: object | undefined;
 
   /** Joins the group. Resolves to undefined if the consumer is stopped first. */
   static async join(transport: Transport, topic: string, options: ConsumeOptions, shutdown: Shutdown): Promise<Member | undefined> {
@@ -98,8 +102,19 @@ export class Member {
     return !this.#hasLapsed && this.#usablePartitions?.has(partition) === true;
   }
 
-  /** Leaves the group. A failure is logged, because it only delays the reassignment. */
+  /**
+   * Records a handler's error, unless the event may not be its cause.
+   *
+   * @param cursor that of the event's page, if the partition may be committed up to the event
+   */
+  recordFailure({ topic, partition, offset }: StoredEvent, error: unknown, cursor: string | undefined): void {
+    if (this.#shutdown.isStopped || error instanceof UnusableHandler) return;
+    this.#failure = { topic, partition, offset, error: reasonOf(error), cursor };
+  }
+
+  /** Reports the recorded failure, and leaves the group. Errors are logged, because they only delay the reassignment. */
   async leave(): Promise<void> {
+    await this.#reportFailure();
     clearInterval(this.#heartbeats);
     this.#left.abort();
     const request = { method: 'DELETE', path: `/consumer/${this.id}`, expects: NO_CONTENT };
@@ -109,6 +124,15 @@ export class Member {
       if (!(error instanceof OttlaError)) throw error;
       if (error.code !== 'consumer_not_found') this.#transport.warn(`Consumer ${this.id} could not leave its group: ${error.message}`);
     }
+  }
+
+  async #reportFailure(): Promise<void> {
+    if (!this.#failure) return;
+    const path = `/consumer/${this.id}/failure`;
+    const request = { method: 'POST', path, body: this.#failure, expects: NO_CONTENT, timeoutMs: REPORT_TIMEOUT_MS };
+    await this.#transport
+      .sendOnce(request, { deadline: this.#shutdown.deadline })
+      .catch((error) => this.#transport.warn(`Consumer ${this.id} could not report its failure: ${error.message}`));
   }
 
   async #sendHeartbeat(): Promise<void> {

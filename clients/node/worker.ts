@@ -1,6 +1,6 @@
 import { OttlaError } from './errors.js';
 import { extractId } from './events.js';
-import { type Handler, runHandler, UnusableHandler } from './handler.js';
+import { describe, type Handler, reasonOf, runHandler, UnusableHandler } from './handler.js';
 import { type Job, Postpone, Rejected, RetryLater } from './job.js';
 import { type AckResponse, Lease, QueueClient } from './lease.js';
 import { Shutdown } from './shutdown.js';
@@ -19,7 +19,6 @@ export interface WorkOptions {
 
 type Outcome = { type: 'accept' | 'reject' | 'release' | 'postpone'; reason?: string; delay_ms?: number };
 
-const MAX_REASON_CHARS = 200;
 const MAX_LOGGED_CAUSES = 5;
 const MAX_CONCURRENCY = 1000;
 
@@ -104,7 +103,7 @@ class WorkerLoop<T> {
   }
 
   #outcomeOf(error: unknown): Outcome {
-    const reason = [...describe(error).replace(/\p{Surrogate}/gu, '?')].slice(0, MAX_REASON_CHARS).join('');
+    const reason = reasonOf(error);
     if (error instanceof Rejected) return { type: 'reject', reason };
     if (error instanceof Postpone) return { type: 'postpone', reason, delay_ms: error.delayMs };
     if (error instanceof RetryLater) return { type: 'release', reason, delay_ms: error.delayMs };
@@ -132,16 +131,6 @@ class WorkerLoop<T> {
       }
       transport.warn(`Acknowledgement failed, the event may be redelivered: ${lease.label}: ${error.message}`);
     }
-  }
-}
-
-/** Converts any thrown value to text. */
-function describe(thrown: unknown): string {
-  try {
-    const text = String(thrown);
-    return text === '[object Object]' ? String(JSON.stringify(thrown)) : text;
-  } catch {
-    return 'a value that cannot be converted to text';
   }
 }
 

@@ -597,6 +597,15 @@ const cases = {
     if (!fixture.client.consumesToOutput) assert.match(consumer.log, fixture.client.failureLog);
   },
 
+  async 'consume-report'(fixture) {
+    await fixture.publish(['ok', 'reject', 'ok']);
+    for (let start = 0; start < 2; start++) await fixture.start('consume').exitCode;
+
+    const { members, partitions: [{ committed, failure }] } = await fixture.server.request(`/group/${fixture.name}`);
+    assert.deepEqual([members, committed, failure.offset, failure.count, [...failure.error].length], [[], 1, 1, 2, 200]);
+    assert.match(failure.error, /Rejected: \?🫖/u);
+  },
+
   async 'consume-crash'(fixture) {
     await fixture.publish([fixture.client.consumesToOutput ? 'x'.repeat(900_000) : 'wait']);
     const consumer = fixture.start('consume');

@@ -194,10 +194,11 @@ async def _process_pages(reader: GroupReader, handle: Callable[[Event], Awaitabl
     try:
         while page := await run_async(reader.next_page()):
             for event in page.events:
-                result = await in_own_task(handle_if_allowed(event))
-                if result is skipped:
-                    break
-                on_handled(event, result)
+                with reader.recording_failure(page, event):
+                    result = await in_own_task(handle_if_allowed(event))
+                    if result is skipped:
+                        break
+                    on_handled(event, result)
     finally:
         if current_process() == owner:  # The child of a handler that forks is no member.
             await run_async(reader.close())

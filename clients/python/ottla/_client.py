@@ -154,8 +154,8 @@ class Ottla:
         """Consumes a topic as a member of a group, until `stop` is set.
 
         Events are handled one at a time, at least once: an offset is committed only after its handler has returned, within five seconds.
-        No handler starts for a partition that the member has lost. If the handler raises, the member leaves the group and the exception
-        propagates.
+        No handler starts for a partition that the member has lost. If the handler raises, the member reports the event and the exception to
+        the server, and leaves the group. The exception then propagates.
 
         Args:
             start: The start position if there is no committed offset: `earliest`, `latest`, or an ISO 8601 time. Default: `earliest`.
@@ -315,7 +315,8 @@ def _process_pages(reader: GroupReader, process: Callable[[Event], None]) -> Non
             for event in page.events:
                 if not reader.may_handle():
                     break
-                process(event)
+                with reader.recording_failure(page, event):
+                    process(event)
     finally:
         if current_process() == owner:  # The child of a handler that forks is no member.
             run_blocking(reader.close())

@@ -6,10 +6,12 @@ The caller's thread or task asks for a page, and handles its events while `may_h
 import asyncio
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import contextmanager
 
 from ._errors import OttlaError
-from ._events import Event, NewEvent
+from ._events import Event, NewEvent, encode, position_of
+from ._handler import UnusableHandler, reason_of
 from ._log import warn
 from ._loop import STOP_SECONDS, until_stopped
 from ._member import GroupOptions, Member
@@ -39,6 +41,7 @@ class GroupReader(ABC):
         self._page: Page | None = None
         self._handled_count = 0
         self._cursor: str | None = None
+        self._failure: dict[str, object] | None = None
 
     async def next_page(self) -> Page | None:
         """Commits what was handled, and polls. Returns None after a stop."""
@@ -48,11 +51,24 @@ class GroupReader(ABC):
         """Returns whether the handler may start for the next event of the page. Otherwise, the caller asks for another page."""
         return not self._is_stopped() and self._member.may_handle()
 
+    @contextmanager
+    def recording_failure(self, page: Page, event: Event) -> Iterator[None]:
+        """Records a handler's exception for `close`, unless the event may not be its cause."""
+        try:
+            yield
+        except Exception as error:
+            if not self._is_stopped() and not isinstance(error, UnusableHandler):
+                cursor = page.cursor if self._may_commit_up_to(page, event) else None
+                self._failure = position_of(event) | {"error": reason_of(error)} | encode("cursor", cursor)
+            raise
+
     async def close(self) -> None:
-        """Commits what was handled, and leaves the group."""
+        """Commits what was handled, reports a failure, and leaves the group."""
         deadline = time.monotonic() + STOP_SECONDS
         try:
             await self._run_until(deadline, self._finish_page())
+            if self._failure:
+                await self._run_until(deadline, self._member.report_failure(self._failure))
         finally:
             await self._run_until(deadline, self._member.leave())
 
@@ -79,6 +95,10 @@ class GroupReader(ABC):
             self._page = None
 
     @abstractmethod
+    def _may_commit_up_to(self, page: Page, event: Event) -> bool:
+        """Returns whether the earlier events of a failed event's partition are finished."""
+
+    @abstractmethod
     async def _commit(self, page: Page, is_complete: bool) -> str | None:
         """Commits the handled events of a page, and returns the cursor for the next poll. A stop can abort and repeat the call."""
 
@@ -93,6 +113,9 @@ class Consumer(GroupReader):
 
     def mark_handled(self) -> None:
         self._handled_count += 1
+
+    def _may_commit_up_to(self, page: Page, event: Event) -> bool:
+        return True
 
     async def _advance(self) -> Page:
         page = await super()._advance()
@@ -158,6 +181,9 @@ class Transformer(GroupReader):
     def add_results(self, event: Event, results: Iterable[NewEvent]) -> None:
         self._results += serialize_events(results, event.trace_context or self._transport.trace_context())
         self._handled_count += 1
+
+    def _may_commit_up_to(self, page: Page, event: Event) -> bool:
+        return all(earlier.partition != event.partition for earlier in page.events[: self._handled_count])
 
     async def _advance(self) -> Page:
         while True:

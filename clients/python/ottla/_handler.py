@@ -12,6 +12,8 @@ from ._trace import use_trace_context
 _E = TypeVar("_E", bound=Event)
 _R = TypeVar("_R")
 
+_MAX_REASON_CHARS = 200
+
 
 class UnusableHandler(TypeError):
     """Reports a handler whose code does not run when it is called. This is no fault of the event."""
@@ -67,3 +69,12 @@ async def in_own_task(coroutine: Coroutine[Any, Any, _R]) -> _R:
         await asyncio.wait([task])
         raise
     return task.result()
+
+
+def reason_of(error: BaseException) -> str:
+    """Describes any exception in text that the server accepts: short, and without unpaired surrogates."""
+    try:
+        text = f"{type(error).__name__}: {error}"
+    except Exception:
+        text = type(error).__name__
+    return text[:_MAX_REASON_CHARS].encode(errors="replace").decode()

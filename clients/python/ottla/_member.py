@@ -13,6 +13,7 @@ from ._reader import Page, SkipLog, page_request, parse_page
 from ._transport import Call, Request, Transport, has, is_empty
 
 _POLL_WAIT_SECONDS = 1
+_REPORT_TIMEOUT = 2
 # Also bounds the time for which another member waits for a partition, apart from the running handler.
 _MAX_HEARTBEAT_INTERVAL_SECONDS = 5
 
@@ -101,6 +102,14 @@ class Member:
                 page = parse_page(response)
                 self._skips.report(page)
                 return page
+
+    async def report_failure(self, fields: dict[str, object]) -> None:
+        """Makes one attempt to report an event that could not be handled."""
+        request = Request("POST", f"/consumer/{self.id}/failure", is_empty, fields)
+        try:
+            await Call(self._transport, _REPORT_TIMEOUT, is_retried=False).send(request)
+        except OttlaError as error:
+            warn("Reporting the failure failed: consumer_id=%s: %s", self.id, error)
 
     async def leave(self) -> None:
         """Leaves the group. The next poll joins as a new member."""

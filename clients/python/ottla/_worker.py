@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from ._errors import OttlaError
-from ._handler import UnusableHandler
+from ._handler import UnusableHandler, reason_of
 from ._job import Postpone, Rejected, RetryLater
 from ._lease import Lease, QueueClient
 from ._log import warn
@@ -17,7 +17,6 @@ from ._transport import Call
 
 # How soon a loop notices that a renewal has shortened the time limit.
 _DEADLINE_CHECK_SECONDS = 1
-_MAX_REASON_CHARS = 200
 _MAX_CONCURRENCY = 1000
 
 
@@ -197,15 +196,15 @@ class _WorkerLoop:
         if lease.lost.is_set():
             await self._acknowledge(lease, "postpone")
         elif isinstance(error, Rejected):
-            await self._acknowledge(lease, "reject", reason=_reason(error))
+            await self._acknowledge(lease, "reject", reason=reason_of(error))
         elif isinstance(error, Postpone):
-            await self._acknowledge(lease, "postpone", reason=_reason(error), delay_ms=error.delay_ms)
+            await self._acknowledge(lease, "postpone", reason=reason_of(error), delay_ms=error.delay_ms)
         elif isinstance(error, RetryLater):
-            await self._acknowledge(lease, "release", reason=_reason(error), delay_ms=error.delay_ms)
+            await self._acknowledge(lease, "release", reason=reason_of(error), delay_ms=error.delay_ms)
         elif self._worker.is_stopped() or (self._worker.exiting and not isinstance(error, SystemExit)):
             await self._acknowledge(lease, "postpone")
         else:
-            await self._acknowledge(lease, "release", reason=_reason(error))
+            await self._acknowledge(lease, "release", reason=reason_of(error))
 
     async def _acknowledge(self, lease: Lease, ack_type: str, **fields: object) -> None:
         """Sends an acknowledgement with retries. If that fails, the event is redelivered when its lease expires."""
@@ -225,12 +224,3 @@ class _WorkerLoop:
         # After a retry, the lease may have been ended by the first attempt.
         if response["lost"] and not call.failures:
             lease.mark_lost()
-
-
-def _reason(error: BaseException) -> str:
-    """Describes any exception in text that the server accepts: short, and without unpaired surrogates."""
-    try:
-        text = f"{type(error).__name__}: {error}"
-    except Exception:
-        text = type(error).__name__
-    return text[:_MAX_REASON_CHARS].encode(errors="replace").decode()

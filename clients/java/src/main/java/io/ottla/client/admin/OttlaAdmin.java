@@ -564,6 +564,26 @@ public final class OttlaAdmin implements AutoCloseable {
     return commit(resetRequest(cluster, group, topic).offsets(partitionOffsets));
   }
 
+  /**
+   * Commits past the event at which a group is blocked, even if it has active members. Fails with
+   * {@code not_blocked} unless the event has a {@link PartitionProgress#failure} and is the next.
+   *
+   * @param cluster the cluster name; null to let the server choose
+   * @param group the group name
+   * @param partition the event's partition
+   * @param offset the event's offset
+   * @return the new committed offset
+   */
+  public CommittedOffsets skipEvent(
+      @Nullable String cluster, String group, TopicPartition partition, long offset) {
+    return commit(
+        Request.post("group", group, "skip")
+            .field("cluster", cluster)
+            .field("topic", partition.topic())
+            .field("partition", partition.partition())
+            .field("offset", offset));
+  }
+
   private static Request resetRequest(@Nullable String cluster, String group, String topic) {
     return Request.post("offset")
         .field("cluster", cluster)

@@ -22,12 +22,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupMember {
   private static final System.Logger LOG = System.getLogger(OttlaConsumer.class.getName());
+  private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);
 
   private final ConsumerConfig config;
   private final RequestThread requestThread;
   private final long consumerId;
   private final GroupSession session;
   private volatile @Nullable String cursor;
+  private @Nullable Request failureReport;
 
   private GroupMember(ConsumerConfig config, RequestThread requestThread, long consumerId) {
     this.config = config;
@@ -200,8 +202,37 @@ final class GroupMember {
     return Request.post("offset").field("consumer_id", consumerId);
   }
 
-  /** Makes one attempt to leave the group. Without it, the session expires. */
+  /**
+   * Records the failure of a record of the last page, for {@link #leave}. All earlier records must
+   * have been handled, because the report commits them.
+   */
+  void recordFailure(ConsumerRecord record, Throwable failure) {
+    failureReport =
+        Request.post("consumer", Long.toString(consumerId), "failure")
+            .field("topic", record.topic())
+            .field("partition", record.partition())
+            .field("offset", record.offset())
+            .field("error", WorkerLoop.toReason(failure.toString()))
+            .field("cursor", cursor)
+            .timeout(REPORT_TIMEOUT);
+  }
+
+  private void reportFailure(Request report) {
+    try {
+      requestThread.call(transport -> transport.call(report, Response::requireNoContent));
+    } catch (OttlaException e) {
+      LOG.log(Level.WARNING, "failed to report the failure of a handler: {0}", e.getMessage());
+    }
+  }
+
+  /**
+   * Makes one attempt to report the recorded failure, and one to leave the group. Without that, the
+   * session expires.
+   */
   void leave() {
+    if (failureReport != null) {
+      reportFailure(failureReport);
+    }
     Request request = Request.delete("consumer", Long.toString(consumerId));
     requestThread.call(transport -> transport.call(request, Response::requireNoContent));
   }

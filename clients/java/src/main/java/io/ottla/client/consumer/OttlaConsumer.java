@@ -121,7 +121,8 @@ public final class OttlaConsumer implements AutoCloseable {
    * and retried indefinitely.
    *
    * <p>However the call ends, it commits the handled records and closes the consumer, within eight
-   * seconds of the handler's return.
+   * seconds of the handler's return. If the handler throws, the record's position and the exception
+   * are reported to the server, which shows them in the group's description.
    *
    * @param <E> the handler's checked exception
    * @param handler processes one record at a time
@@ -168,7 +169,7 @@ public final class OttlaConsumer implements AutoCloseable {
       if (!current.session().isPageValid()) {
         break;
       }
-      handler.handle(record);
+      handle(current, record, handler);
       if (Thread.currentThread().isInterrupted()) {
         // The handler may have reacted by returning without finishing.
         throw Transport.interrupted(new InterruptedException());
@@ -181,6 +182,22 @@ public final class OttlaConsumer implements AutoCloseable {
       current.rewind();
     }
     handled.clear();
+  }
+
+  private <E extends Exception> void handle(
+      GroupMember current, ConsumerRecord record, RecordHandler<E> handler) throws E {
+    try {
+      handler.handle(record);
+    } catch (Throwable failure) {
+      boolean isStopping =
+          requestThread.isWokenUp()
+              || failure instanceof InterruptedException
+              || Thread.currentThread().isInterrupted();
+      if (!isStopping) {
+        current.recordFailure(record, failure);
+      }
+      throw failure;
+    }
   }
 
   /**

@@ -108,6 +108,10 @@ final class RequestThread implements AutoCloseable {
     }
   }
 
+  boolean isWokenUp() {
+    return wakeupRequested;
+  }
+
   void throwIfWokenUp() {
     if (wakeupRequested) {
       throw wokenUp();

@@ -179,11 +179,12 @@ final class WorkerLoop implements Runnable {
         : new Outcome("release", reasonOf(failure), null);
   }
 
-  /**
-   * Describes a failure in text that the server accepts: short, and without unpaired surrogates.
-   */
   private static String reasonOf(Throwable failure) {
-    String message = failure.getMessage() == null ? failure.toString() : failure.getMessage();
+    return toReason(failure.getMessage() == null ? failure.toString() : failure.getMessage());
+  }
+
+  /** Returns text that the server accepts: short, and without unpaired surrogates. */
+  static String toReason(String message) {
     int[] codePoints =
         message
             .codePoints()

@@ -291,7 +291,7 @@ class OttlaAdminTest {
         .containsExactly(
             new GroupDescription.Member(7, null, true, List.of(new TopicPartition("liked", 0))));
     assertThat(group.partitions())
-        .containsExactly(new PartitionProgress("liked", 0, 7L, 5L, null, 9L, 9L, 9L));
+        .containsExactly(new PartitionProgress("liked", 0, 7L, 5L, null, 9L, 9L, 9L, null));
   }
 
   @Test
@@ -305,7 +305,7 @@ class OttlaAdminTest {
     GroupOffsets groupOffsets = admin.groupOffsets("c1", "g1", "liked");
 
     assertThat(groupOffsets.partitions())
-        .containsExactly(new PartitionProgress("liked", 0, null, null, 5L, 9L, 9L, 4L));
+        .containsExactly(new PartitionProgress("liked", 0, null, null, 5L, 9L, 9L, 4L, null));
     assertThat(admin.consumerOffsets(7)).isEqualTo(groupOffsets);
   }
 

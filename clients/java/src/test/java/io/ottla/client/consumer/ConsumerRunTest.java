@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  */
 class ConsumerRunTest {
   private static final String HEARTBEAT = "POST /consumer/1/heartbeat";
+  private static final String FAILURE = "POST /consumer/1/failure";
 
   private final List<Integer> handled = new ArrayList<>();
   @AutoClose private final InMemoryServer server = new InMemoryServer();
@@ -140,6 +141,46 @@ class ConsumerRunTest {
                     }))
         .isSameAs(failure);
     assertThat(group.committedOffsets()).isEqualTo(Map.of(0, 3L));
+    assertThat(server.received(FAILURE)).hasSize(1);
+    assertThat(server.received(FAILURE).getFirst().json())
+        .isEqualTo(
+            Map.of(
+                "topic",
+                "t",
+                "partition",
+                1L,
+                "offset",
+                0L,
+                "error",
+                "java.io.IOException: broken",
+                "cursor",
+                "0:3,1:3"));
+  }
+
+  @Test
+  void rejectedReportNeitherHidesTheFailureNorPreventsLeaving() {
+    server.stub(FAILURE, (_, _) -> Reply.problem(409, "not_blocked", false, null));
+
+    Runnable fail =
+        () -> {
+          throw new IllegalStateException("broken");
+        };
+
+    assertThatThrownBy(() -> run(fail, 102)).hasMessage("broken");
+    assertThat(server.received(FAILURE)).hasSize(1);
+    assertThat(server.received("DELETE /consumer/1")).hasSize(1);
+  }
+
+  @Test
+  void failureAfterAWakeupIsNotReported() {
+    Runnable stopAndFail =
+        () -> {
+          consumer.wakeup();
+          throw new IllegalStateException("shutting down");
+        };
+
+    assertThatThrownBy(() -> run(stopAndFail, 102)).hasMessage("shutting down");
+    assertThat(server.received(FAILURE)).isEmpty();
   }
 
   @Test

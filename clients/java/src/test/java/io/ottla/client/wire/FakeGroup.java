@@ -34,6 +34,7 @@ public final class FakeGroup {
     server.stub("GET /events", (request, number) -> poll(request));
     server.stub("POST /consumer/1/heartbeat", (request, number) -> Reply.of(200, membership()));
     server.stub("POST /offset", (request, number) -> commit(request));
+    server.stub("POST /consumer/1/failure", (request, number) -> Reply.of(204, new byte[0]));
     server.stub("DELETE /consumer/1", (request, number) -> Reply.of(204, new byte[0]));
   }
 
