@@ -1,21 +1,28 @@
 import type { Request } from './endpoint.js';
 import { copyError, OttlaError } from './errors.js';
-import { extractId } from './events.js';
-import type { JobDescription, JobSelector, JobState, Position } from './resource-types.js';
+import { extractId, keyField } from './events.js';
+import type { ChangedJobs, JobConditions, JobDescription, JobSelector, Position } from './resource-types.js';
 import { positionOf } from './resources.js';
 import type { CallOptions, Send, Transport } from './transport.js';
 
 type Skipped = { unreadable?: { topic: string; partition: number; first_offset: number; last_offset: number; count: number }[] };
 type Due = { delay_ms: number } | { due_at: Date | string };
-type JobPage<T> = Skipped & { events: JobDescription<T>[]; next_cursor: string | null };
+type Selection = JobSelector | Position[];
+type Paged = Skipped & { next_cursor: string | null };
+type JobPage<T> = Paged & { events: JobDescription<T>[]; errors: { error: string | null; count: number }[] };
+type ChangePage = Paged & { count: number; skipped: number; jobs?: Position[] };
+
+/** With `dryRun`, a call only counts the jobs that it would change. @experimental */
+export type ChangeOptions = CallOptions & { dryRun?: boolean };
 
 /** `dead` counts the new dead letters. If `complete` is false, the call must be repeated later. @experimental */
 export type ClearedKey = { dead: number; complete: boolean };
 
 /**
  * Inspects and changes the jobs of queues and webhooks. See docs/queues.md. Unless a method says otherwise, it retries for `timeoutMs`,
- * which starts again with each page. A selector that matches nothing fails with `job_not_found`, and a change of a job in flight with
- * `job_not_waiting`. Jobs whose events the server cannot read are skipped with a warning.
+ * which starts again with each page. An id or position that matches nothing fails with `job_not_found`, and its change in flight with
+ * `job_not_waiting`. A change by conditions may take several requests, so it can fail after it has changed some jobs, and its counts omit
+ * those of a lost response. Jobs whose events the server cannot read are skipped with a warning.
  *
  * @experimental
  */
@@ -27,41 +34,53 @@ export class Jobs {
     this.#transport = transport;
   }
 
-  /** Yields the jobs in a state, sorted by topic, partition and offset, and fetches pages as needed. */
-  list<T>(queue: string, state: JobState, options?: CallOptions): AsyncGenerator<JobDescription<T>, void> {
-    return this.#jobs(queue, { state }, options);
+  /** Yields the selected jobs, sorted by topic, partition and offset, and fetches pages as needed. */
+  async *list<T>(queue: string, jobs: JobSelector, options?: CallOptions): AsyncGenerator<JobDescription<T>, void> {
+    for await (const page of this.#pages<T>(queue, selectorFields(jobs), options)) {
+      page.events.forEach(extractId);
+      yield* page.events;
+    }
   }
 
-  /** Returns the selected jobs, with their histories. */
-  async describe<T>(queue: string, job: JobSelector, options?: CallOptions): Promise<JobDescription<T>[]> {
-    const jobs = [];
-    for await (const description of this.#jobs<T>(queue, selectorFields(job), options)) jobs.push(description);
-    return jobs;
+  /** Returns the selected jobs. They have their histories if they are selected by id or position. */
+  async describe<T>(queue: string, jobs: JobSelector, options?: CallOptions): Promise<JobDescription<T>[]> {
+    const descriptions = [];
+    for await (const description of this.list<T>(queue, jobs, options)) descriptions.push(description);
+    return descriptions;
   }
 
-  /** Cancels waiting jobs, or discards dead letters. Returns their positions. */
-  async cancel(queue: string, job: JobSelector, options?: CallOptions): Promise<Position[]> {
-    return this.#change(queue, 'cancel', selectorFields(job), options);
+  /** Returns the number of jobs for each last error, the most frequent first. Jobs without one are counted under the empty string. */
+  async countByError(queue: string, jobs: JobConditions | { all: true }, options?: CallOptions): Promise<Map<string, number>> {
+    const counts = new Map<string, number>();
+    for await (const page of this.#pages(queue, { ...selectorFields(jobs), view: 'summary' }, options)) {
+      for (const { error, count } of page.errors) counts.set(error ?? '', (counts.get(error ?? '') ?? 0) + count);
+    }
+    return new Map([...counts].sort(([, one], [, other]) => other - one));
   }
 
-  /** Gives waiting jobs a new due time, up to 30 days ahead. They keep their attempts. Returns their positions. */
-  async reschedule(queue: string, job: JobSelector, due: Due, options?: CallOptions): Promise<Position[]> {
-    return this.#change(queue, 'reschedule', { ...selectorFields(job), ...due }, options);
+  /** Cancels waiting jobs, or discards dead letters. */
+  cancel(queue: string, jobs: Selection, options?: ChangeOptions): Promise<ChangedJobs> {
+    return this.#change(queue, 'cancel', jobs, options);
   }
 
-  /** Makes waiting jobs due immediately. Returns their positions. */
-  runNow(queue: string, job: JobSelector, options?: CallOptions): Promise<Position[]> {
-    return this.reschedule(queue, job, { delay_ms: 0 }, options);
+  /** Gives waiting jobs a new due time, up to 30 days ahead. They keep their attempts. */
+  reschedule(queue: string, jobs: Selection, due: Due, options?: ChangeOptions): Promise<ChangedJobs> {
+    return this.#change(queue, 'reschedule', jobs, options, due);
   }
 
-  /** Requeues the given dead letters, without retries. Returns their number. */
-  async redrive(queue: string, deadLetters: Position[], options?: CallOptions): Promise<number> {
-    return deadLetters.length === 0 ? 0 : this.#redrive(queue, { events: deadLetters.map(positionOf) }, options);
+  /** Makes waiting jobs due immediately. */
+  runNow(queue: string, jobs: Selection, options?: ChangeOptions): Promise<ChangedJobs> {
+    return this.reschedule(queue, jobs, { delay_ms: 0 }, options);
   }
 
-  /** Requeues all dead letters, without retries. Returns their number. */
-  redriveAll(queue: string, options?: CallOptions): Promise<number> {
-    return this.#redrive(queue, { all: true }, options);
+  /** Requeues dead letters, without retries. */
+  redrive(queue: string, jobs: Selection, options?: ChangeOptions): Promise<ChangedJobs> {
+    return this.#change(queue, 'redrive', jobs, options);
+  }
+
+  /** Discards dead letters, or an event that blocks an ordered queue, without retries. They remain in their topics. */
+  discard(queue: string, jobs: Selection, options?: ChangeOptions): Promise<ChangedJobs> {
+    return this.#change(queue, 'discard', jobs, options);
   }
 
   /** Dead-letters the unfinished jobs of a key, except one in flight, without retries. The queue must be ordered by key. */
@@ -80,22 +99,15 @@ export class Jobs {
     }
   }
 
-  async *#jobs<T>(queue: string, conditions: object, options?: CallOptions): AsyncGenerator<JobDescription<T>, void> {
+  async *#pages<T>(queue: string, query: object, options?: CallOptions): AsyncGenerator<JobPage<T>, void> {
     let cursor: string | null | undefined;
     do {
-      const path = this.#transport.path(['queue', queue, 'jobs'], { ...conditions, cursor });
+      const path = this.#transport.path(['queue', queue, 'jobs'], { ...query, cursor });
       const page: JobPage<T> = await this.#transport.send({ method: 'GET', path, expects: 'events' }, this.#transport.call(options));
       this.#warnOfSkipped(queue, page);
-      page.events.forEach(extractId);
-      yield* page.events;
+      yield page;
       cursor = page.next_cursor;
     } while (cursor);
-  }
-
-  async #redrive(queue: string, selection: object, options?: CallOptions): Promise<number> {
-    const request = this.#post(queue, 'redrive', 'count', selection);
-    const { count } = await this.#transport.sendOnce<{ count: number }>(request, this.#transport.call(options));
-    return count;
   }
 
   async #backfillPage(send: Send, queue: string): Promise<{ count: number; complete: boolean }> {
@@ -107,11 +119,23 @@ export class Jobs {
     }
   }
 
-  async #change(queue: string, action: string, fields: object, options?: CallOptions): Promise<Position[]> {
-    const request = this.#post(queue, action, 'jobs', fields);
-    const response = await this.#transport.send<Skipped & { jobs: Position[] }>(request, this.#transport.call(options));
-    this.#warnOfSkipped(queue, response);
-    return response.jobs;
+  async #change(queue: string, action: string, jobs: Selection, options: ChangeOptions = {}, due?: Due): Promise<ChangedJobs> {
+    const total: ChangedJobs = { count: 0, skipped: 0, jobs: [] };
+    if (Array.isArray(jobs) && jobs.length === 0) return total;
+    const selector = Array.isArray(jobs) ? { events: jobs.map(positionOf) } : selectorFields(jobs);
+    // A repeated redrive or discard could reach a job that has failed again in between.
+    const method = action === 'redrive' || action === 'discard' ? 'sendOnce' : 'send';
+    let cursor: string | undefined;
+    do {
+      const request = this.#post(queue, action, 'count', { ...selector, ...due, dry_run: options.dryRun, cursor });
+      const page: ChangePage = await this.#transport[method]<ChangePage>(request, this.#transport.call(options));
+      this.#warnOfSkipped(queue, page);
+      total.count += page.count;
+      total.skipped += page.skipped;
+      total.jobs.push(...(page.jobs ?? []));
+      cursor = page.next_cursor ?? undefined;
+    } while (cursor);
+    return total;
   }
 
   #post(queue: string, action: string, expects: string, body?: object): Request {
@@ -126,6 +150,13 @@ export class Jobs {
   }
 }
 
-function selectorFields(job: JobSelector): object {
-  return typeof job === 'string' ? { id: job } : positionOf(job);
+function selectorFields(jobs: JobSelector): object {
+  if (typeof jobs === 'string') return { id: jobs };
+  if ('offset' in jobs) return positionOf(jobs);
+  for (const [name, value] of Object.entries(jobs)) {
+    // Omitting the condition would select more jobs.
+    if (value == null) throw new TypeError(`The condition "${name}" is ${value}.`);
+  }
+  const { key, ...others }: JobConditions & { all?: true } = jobs;
+  return key === undefined ? others : { ...others, ...keyField(key) };
 }

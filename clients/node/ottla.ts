@@ -19,7 +19,7 @@ export { OttlaError } from './errors.js';
 export type { Key, NewEvent, Receipt, StoredEvent, StreamEvent } from './events.js';
 export type { Handler } from './handler.js';
 export { type Job, Postpone, Rejected, RetryLater } from './job.js';
-export type { ClearedKey, Jobs } from './jobs.js';
+export type { ChangeOptions, ClearedKey, Jobs } from './jobs.js';
 export type { ConsumeOptions } from './member.js';
 export { Producer, type ProducerOptions } from './producer.js';
 export type { Page, PageOptions, ReadOptions, StreamOptions } from './reader.js';

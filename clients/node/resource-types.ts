@@ -1,6 +1,6 @@
 // The settings and descriptions of resources. Field names match the HTTP API, whose reference at /docs gives defaults and bounds.
 // Times in descriptions are ISO 8601 strings.
-import type { StoredEvent } from './events.js';
+import type { Key, StoredEvent } from './events.js';
 
 /** The position of an event. @experimental */
 export type Position = { topic: string; partition: number; offset: number };
@@ -135,11 +135,38 @@ export type QueueStatus =
 export type JobState = 'ready' | 'scheduled' | 'in_flight' | 'retrying' | 'blocked' | 'unscanned' | 'dead';
 
 /**
- * Selects all pending and dead jobs that were published with an id, or the job at a position. An event is a valid position.
+ * Selects the jobs that meet all these conditions. It needs one besides `topic` and `partition`, and none may be undefined.
  *
  * @experimental
  */
-export type JobSelector = string | Position;
+export interface JobConditions {
+  state?: JobState;
+  key?: Key;
+  /** A CEL expression. See docs/filters.md. */
+  filter?: string;
+  /** Text that the job's last error contains, case-sensitive. */
+  error?: string;
+  topic?: string;
+  partition?: number;
+}
+
+/**
+ * Selects unfinished jobs and dead letters: those that were published with an id, the one at a position, those that meet conditions, or
+ * all. An event is a valid position.
+ *
+ * @experimental
+ */
+export type JobSelector = string | Position | JobConditions | { all: true };
+
+/** @experimental */
+export interface ChangedJobs {
+  /** The number of changed jobs, or of those that a dry run would change. */
+  count: number;
+  /** The number of selected jobs whose state did not allow the change. */
+  skipped: number;
+  /** The positions of cancelled or rescheduled jobs. Empty after a dry run, `redrive` or `discard`. */
+  jobs: Position[];
+}
 
 /** An event as one queue sees it. @experimental */
 export interface JobDescription<T = unknown> extends StoredEvent<T> {

@@ -116,11 +116,11 @@ test('the Node client in a backend', async (suite) => {
   await it('lists and changes jobs', async ({ ottla, name, proxy, stop }) => {
     await ottla.queues.create(name, { topics: [name] });
     await server.request('/events', { topic: name, events: range(150).map((n) => ({ id: `a&b+${n}`, value: n, delay_ms: 3_600_000 })) });
-    const jobs = await collect(ottla.jobs.list(name, 'scheduled'));
+    const jobs = await collect(ottla.jobs.list(name, { state: 'scheduled' }));
     assert.deepEqual(jobs.map((job) => job.id), range(150).map((n) => `a&b+${n}`));
 
     proxy.dropResponse(/cancel/);
-    assert.deepEqual(await ottla.jobs.cancel(name, 'a&b+0'), [{ topic: name, partition: 0, offset: 0 }]);
+    assert.deepEqual((await ottla.jobs.cancel(name, 'a&b+0')).jobs, [{ topic: name, partition: 0, offset: 0 }]);
     await ottla.jobs.runNow(name, jobs[7]);
     await ottla.work(name, () => {
       stop.abort();
@@ -129,8 +129,27 @@ test('the Node client in a backend', async (suite) => {
 
     const [job] = await ottla.jobs.describe(name, 'a&b+7');
     assert.deepEqual([job.state, job.history[0].type], ['dead', 'rescheduled']);
-    assert.deepEqual([await ottla.jobs.redrive(name, []), await ottla.jobs.redrive(name, [job])], [0, 1]);
+    assert.deepEqual([(await ottla.jobs.redrive(name, [])).count, (await ottla.jobs.redrive(name, [job])).count], [0, 1]);
     await assert.rejects(ottla.jobs.cancel(name, 'absent'), { code: 'job_not_found' });
+  });
+
+  await it('selects jobs by conditions, across several requests', async ({ ottla, name, stop }) => {
+    await ottla.queues.create(name, { topics: [name] });
+    await server.request('/events', { topic: name, events: range(1100).map((value) => ({ key: 'late', value, delay_ms: 3_600_000 })) });
+    await server.request('/events', { topic: name, events: ['timeout', 'timeout', 'invalid'].map((value) => ({ value })) });
+    let failures = 0;
+    await ottla.work(name, ({ value }) => {
+      if (++failures === 3) stop.abort();
+      throw new Rejected(value);
+    }, { signal: stop.signal });
+
+    assert.deepEqual([...(await ottla.jobs.countByError(name, { state: 'dead' }))], [['Rejected: timeout', 2], ['Rejected: invalid', 1]]);
+    assert.equal((await ottla.jobs.describe(name, { key: Buffer.from('late'), filter: 'value < 2' })).length, 2);
+    assert.deepEqual(await ottla.jobs.cancel(name, { key: 'late' }, { dryRun: true }), { count: 1100, skipped: 0, jobs: [] });
+    assert.equal((await ottla.jobs.cancel(name, { key: 'late' })).jobs.length, 1100);
+    assert.equal((await ottla.jobs.redrive(name, { error: 'timeout' })).count, 2);
+    assert.equal((await ottla.jobs.discard(name, { all: true })).count, 1);
+    assert.deepEqual((await ottla.jobs.describe(name, { all: true })).map((job) => job.value), ['timeout', 'timeout']);
   });
 
   await it('deletes a topic with unfinished jobs only by force', async ({ ottla, name }) => {
@@ -287,6 +306,19 @@ test('the Node client in a backend', async (suite) => {
     await transforming;
 
     assert.deepEqual((await server.events(results)).map((event) => [event.value, event.headers]), range(20).map((n) => [n, traceOf(0)]));
+  });
+
+  await it('reports where a transformation fails, and commits no event whose results it discards', async ({ ottla, name, results }) => {
+    await fill(name, range(4));
+    const convert = ({ value }) => (value === 2 ? assert.fail('poison') : [{ topic: results, value }]);
+    const run = async (maxEvents) => {
+      await assert.rejects(ottla.transform(name, { group: name, filter: 'value != 1', maxEvents }, convert), /poison/);
+      const [{ committed, failure }] = (await server.request(`/group/${name}`)).partitions;
+      return [committed ?? 0, failure.offset];
+    };
+
+    assert.deepEqual([await run(10), await run(1)], [[0, 2], [2, 2]]);
+    assert.deepEqual(await stored(results), [0]);
   });
 
   await it('transforms each event once although each call outlasts the session', async ({ ottla, name, results, stop }) => {

@@ -121,6 +121,14 @@ describe('retries', () => {
     await assert.rejects(publish, { name: 'OttlaError', retriable: true });
   });
 
+  it('an unset condition selects no jobs', async (t) => {
+    const { ottla, requests } = await startStub(t, () => json({ count: 0 }));
+    await assert.rejects(ottla.jobs.discard('q', { state: 'dead', error: undefined }), /"error" is undefined/);
+    await assert.rejects(ottla.jobs.describe('q', { state: 'dead', key: null }), /"key" is null/);
+    await assert.rejects(ottla.jobs.cancel('q'), TypeError);
+    assert.deepEqual(requests, []);
+  });
+
   it('a request names the library and its version', async (t) => {
     const { ottla, requests } = await startStub(t, stored);
     await ottla.publish('t', { value: 1 });
@@ -144,12 +152,13 @@ const calls = {
   attempts: (ottla, options) => ottla.webhooks.attempts('w', options).next(),
   test: (ottla, options) => ottla.webhooks.test('w', options),
   resend: (ottla, options) => ottla.webhooks.resend('w', { since: 0 }, options),
-  'jobs.list': (ottla, options) => ottla.jobs.list('q', 'dead', options).next(),
+  'jobs.list': (ottla, options) => ottla.jobs.list('q', { state: 'dead' }, options).next(),
   'jobs.describe': (ottla, options) => ottla.jobs.describe('q', 'id', options),
   cancel: (ottla, options) => ottla.jobs.cancel('q', 'id', options),
   runNow: (ottla, options) => ottla.jobs.runNow('q', 'id', options),
   redrive: (ottla, options) => ottla.jobs.redrive('q', [{ topic: 't', partition: 0, offset: 0 }], options),
-  redriveAll: (ottla, options) => ottla.jobs.redriveAll('q', options),
+  discard: (ottla, options) => ottla.jobs.discard('q', { all: true }, options),
+  countByError: (ottla, options) => ottla.jobs.countByError('q', { all: true }, options),
   clearKey: (ottla, options) => ottla.jobs.clearKey('q', 'k', options),
   backfill: (ottla, options) => ottla.jobs.backfill('q', options),
   request: (ottla, options) => ottla.request('GET', '/topic', undefined, options),

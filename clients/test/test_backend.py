@@ -12,7 +12,7 @@ from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from uuid import UUID
 
-from ottla import AsyncOttla, NewEvent, OttlaError, use_trace_context
+from ottla import AsyncOttla, NewEvent, OttlaError, Rejected, use_trace_context
 from ottla.testing import TemporaryServer
 
 
@@ -155,16 +155,40 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         await self.ottla.queues.create(self.name, [self.name])
         await self.fill(range(150), delay=3600)
         await self.ottla.publish(self.name, 150, id="a&b +", due_at=tomorrow)
-        scheduled = [job async for job in jobs.list(self.name, "scheduled")]
+        scheduled = [job async for job in jobs.list(self.name, {"state": "scheduled"})]
         self.assertEqual([job.value for job in scheduled], list(range(151)))
 
         await jobs.run_now(self.name, scheduled[0])
         await jobs.reschedule(self.name, scheduled[1], due_at=tomorrow)
-        self.assertEqual(await jobs.cancel(self.name, "a&b +"), [{"topic": self.name, "partition": 0, "offset": 150}])
+        self.assertEqual((await jobs.cancel(self.name, "a&b +"))["jobs"], [{"topic": self.name, "partition": 0, "offset": 150}])
 
         changed = [(await jobs.describe(self.name, job))[0] for job in (scheduled[0], scheduled[1], "a&b +")]
         self.assertEqual([job.state for job in changed], ["ready", "scheduled", "cancelled"])
         self.assertEqual([changed[1].due_at, scheduled[150].due_at], [tomorrow, tomorrow])
+
+    async def test_selects_jobs_by_conditions_across_several_requests(self):
+        jobs = self.ottla.jobs
+        await self.ottla.queues.create(self.name, [self.name])
+        await self.fill(range(1100), key="late", delay=3600)
+        await self.fill(["timeout", "timeout", "invalid"])
+        failures = []
+
+        async def reject(job):
+            failures.append(job)
+            if len(failures) == 3:
+                self.stop.set()
+            raise Rejected(job.value)
+
+        await self.ottla.work(self.name, reject, stop=self.stop)
+
+        by_error = await jobs.count_by_error(self.name, {"state": "dead"})
+        self.assertEqual(list(by_error.items()), [("Rejected: timeout", 2), ("Rejected: invalid", 1)])
+        self.assertEqual(len(await jobs.describe(self.name, {"key": b"late", "filter": "value < 2"})), 2)
+        self.assertEqual(await jobs.cancel(self.name, {"key": "late"}, dry_run=True), {"count": 1100, "skipped": 0, "jobs": []})
+        self.assertEqual(len((await jobs.cancel(self.name, {"key": "late"}))["jobs"]), 1100)
+        self.assertEqual((await jobs.redrive(self.name, {"error": "timeout"}))["count"], 2)
+        self.assertEqual((await jobs.discard(self.name, {"all": True}))["count"], 1)
+        self.assertEqual([job.value for job in await jobs.describe(self.name, {"all": True})], ["timeout", "timeout"])
 
     async def test_deletes_a_topic_with_unfinished_jobs_only_by_force(self):
         await self.ottla.queues.create(self.name, [self.name])
@@ -204,9 +228,9 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         await until(lambda: server.client.queues.describe(self.name)["blocked"] == 2)
 
         self.assertEqual(await self.ottla.jobs.clear_key(self.name, b"\xff"), {"dead": 3, "complete": True})
-        dead = [job async for job in self.ottla.jobs.list(self.name, "dead")]
-        self.assertEqual([await self.ottla.jobs.redrive(self.name, some) for some in ([], dead[:1])], [0, 1])
-        self.assertEqual(await self.ottla.jobs.redrive_all(self.name), 2)
+        dead = [job async for job in self.ottla.jobs.list(self.name, {"state": "dead"})]
+        self.assertEqual([(await self.ottla.jobs.redrive(self.name, some))["count"] for some in ([], dead[:1])], [0, 1])
+        self.assertEqual((await self.ottla.jobs.redrive(self.name, {"all": True}))["count"], 2)
 
     async def test_tests_a_webhook_and_resends_events(self):
         endpoint = self.enterContext(ThreadingHTTPServer(("127.0.0.1", 0), Endpoint))
@@ -287,6 +311,21 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         await self.ottla.transform(self.name, convert, group=self.name, filter="value > 0", max_events=5, stop=self.stop)
 
         self.assertEqual([event["value"] for event in self.stored(self.results)], list(range(1, 31)))
+
+    async def test_reports_where_a_transformation_fails_and_commits_no_event_whose_results_it_discards(self):
+        await self.fill(range(4))
+
+        async def convert(event):
+            return [NewEvent(self.results, 1 // (event.value - 2))]
+
+        async def run(max_events):
+            with self.assertRaises(ZeroDivisionError):
+                await self.ottla.transform(self.name, convert, group=self.name, filter="value != 1", max_events=max_events)
+            [progress] = (await self.ottla.request("GET", f"/group/{self.name}"))["partitions"]
+            return progress["committed"] or 0, progress["failure"]["offset"]
+
+        self.assertEqual([await run(10), await run(1)], [(0, 2), (2, 2)])
+        self.assertEqual(len(self.stored(self.results)), 1)
 
     async def test_gives_results_of_concurrent_handlers_their_own_traces(self):
         await self.ottla.queues.create(self.name, [self.name])

@@ -124,7 +124,7 @@ class RetryTest(StubTest):
             (lambda: self.ottla.read("t"), {"cluster": "main", "events": [], "cursor": "c"}),
             (lambda: self.ottla.topics.alter("t", partitions=2), {"name": "t"}),
             (lambda: list(self.ottla.queues.list()), {"queues": []}),
-            (lambda: self.ottla.jobs.cancel("q", "id"), {"jobs": []}),
+            (lambda: self.ottla.jobs.cancel("q", "id"), {"count": 0, "skipped": 0, "next_cursor": None}),
             (lambda: self.ottla.apply(""), {"changes": []}),
         ]:
             self.server.requests.clear()
@@ -617,9 +617,11 @@ class InterfaceTest(StubTest):
         asyncio.run(cell())
         self.assertEqual(self.server.values, [1, 2])
 
-    def test_redrives_the_jobs_of_a_listing_that_is_still_being_fetched(self):
-        self.server.reply_with({"events": [event(3, state="dead", delivery=1)], "next_cursor": None}, {"count": 1})
-        self.assertEqual(self.ottla.jobs.redrive("q", self.ottla.jobs.list("q", "dead")), 1)
+    def test_rejects_an_unset_condition_and_a_listing_that_is_still_being_fetched(self):
+        for jobs in {"state": "dead", "error": None}, None, self.ottla.jobs.list("q", {"state": "dead"}):
+            with self.assertRaises(TypeError):
+                self.ottla.jobs.redrive("q", jobs)
+        self.assertEqual(self.server.requests, [])
 
     def test_creates_events_and_jobs_for_unit_tests(self):
         created = testing.create_event({"day": date(2030, 1, 31)}, key="ada")

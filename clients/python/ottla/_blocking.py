@@ -5,7 +5,6 @@ from collections.abc import AsyncIterator, Callable, Coroutine, Iterable, Iterat
 from typing import Any, Concatenate, ParamSpec, TypeVar
 
 from . import models
-from ._events import Event
 from ._jobs import AsyncJobs
 from ._loop import run_blocking
 from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks, list_of_keys
@@ -127,15 +126,12 @@ class Jobs:
         self._asynchronous = AsyncJobs(transport)
 
     describe = _blocking(AsyncJobs.describe)
+    count_by_error = _blocking(AsyncJobs.count_by_error)
     cancel = _blocking(AsyncJobs.cancel)
     reschedule = _blocking(AsyncJobs.reschedule)
     run_now = _blocking(AsyncJobs.run_now)
-    redrive_all = _blocking(AsyncJobs.redrive_all)
+    redrive = _blocking(AsyncJobs.redrive)
+    discard = _blocking(AsyncJobs.discard)
     clear_key = _blocking(AsyncJobs.clear_key)
     backfill = _blocking(AsyncJobs.backfill)
     list = _blocking_iterator(AsyncJobs.list)
-
-    def redrive(self, queue: str, dead_letters: Iterable[Event | models.Position]) -> int:
-        """Requeues the given dead letters, without retries. Returns their number."""
-        # The iterable may block, as that of `list` does, so the I/O loop must not evaluate it.
-        return run_blocking(self._asynchronous.redrive(queue, [*dead_letters]))

@@ -1,15 +1,19 @@
-"""Inspection and changes of single jobs. The coroutines run on any event loop. `_blocking.py` has the class for `Ottla`."""
+"""Inspection and changes of jobs. The coroutines run on any event loop. `_blocking.py` has the class for `Ottla`."""
 
-from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
+from collections import Counter
+from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal, cast
 
-from ._events import Event, encode, iso_time, milliseconds, parse_event, position_of, selector_fields
+from ._events import Event, encode, iso_time, key_field, milliseconds, parse_event, selector_fields
 from ._json import parse_events
 from ._log import warn
 from ._transport import Request, Transport, has
-from .models import ClearedKey, HistoryEntry, JobState, Position
+from .models import ChangedJobs, ClearedKey, HistoryEntry, JobConditions, JobState, Position
+
+_Selector = str | Event | Position | JobConditions
+_Selection = _Selector | Sequence[Event | Position]
 
 
 @dataclass(frozen=True)
@@ -30,9 +34,13 @@ class JobDescription(Event):
 class AsyncJobs:
     """Inspects and changes the jobs of queues and webhooks. Thread-safe. See docs/queues.md.
 
-    The argument `job` is an event, a position, or an id, which selects all pending and dead jobs that were published with it. If nothing
-    matches, the error is `job_not_found`. A change of a job in flight fails with `job_not_waiting`. Unless a method says otherwise, it
-    retries until the client's timeout. Jobs whose events the server cannot read are skipped with a warning in the log.
+    The argument `jobs` is an id, which selects all pending and dead jobs that were published with it, an event, a position, or
+    `JobConditions`. A change also takes a list of events or positions, and with `dry_run` only counts the jobs.
+
+    An id or position that matches nothing fails with `job_not_found`, and its change in flight with `job_not_waiting`. A change by
+    conditions may take several requests, so it can fail after it has changed some jobs, and its counts omit those of a lost response.
+    Unless a method says otherwise, it retries until the client's timeout. Jobs whose events the server cannot read are skipped with a
+    warning in the log.
 
     Stability: experimental.
     """
@@ -40,37 +48,46 @@ class AsyncJobs:
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
 
-    def list(self, queue: str, state: JobState) -> AsyncIterator[JobDescription]:
-        """Yields the jobs in a state, sorted by topic, partition and offset, and fetches pages as needed."""
-        return self._jobs(queue, {"state": state})
+    async def list(self, queue: str, jobs: _Selector) -> AsyncIterator[JobDescription]:
+        """Yields the selected jobs, sorted by topic, partition and offset, and fetches pages as needed."""
+        async for page in self._pages(queue, _selector_fields(jobs)):
+            for fields in page["events"]:
+                yield _parse_job(fields)
 
-    async def describe(self, queue: str, job: str | Event | Position) -> Sequence[JobDescription]:
-        """Returns the selected jobs, with their histories."""
-        return [each async for each in self._jobs(queue, selector_fields(job))]
+    async def describe(self, queue: str, jobs: _Selector) -> Sequence[JobDescription]:
+        """Returns the selected jobs. They have their histories if they are selected by id or position."""
+        return [each async for each in self.list(queue, jobs)]
 
-    async def cancel(self, queue: str, job: str | Event | Position) -> Sequence[Position]:
-        """Cancels waiting jobs, or discards dead letters. Returns their positions."""
-        return await self._change(queue, "cancel", selector_fields(job))
+    async def count_by_error(self, queue: str, jobs: JobConditions) -> Mapping[str, int]:
+        """Returns the number of jobs for each last error, the most frequent first. Jobs without one are counted under the empty string."""
+        counts: Counter[str] = Counter()
+        async for page in self._pages(queue, _selector_fields(jobs) | {"view": "summary"}):
+            for group in page["errors"]:
+                counts[group["error"] or ""] += group["count"]
+        return dict(counts.most_common())
+
+    async def cancel(self, queue: str, jobs: _Selection, *, dry_run: bool = False) -> ChangedJobs:
+        """Cancels waiting jobs, or discards dead letters."""
+        return await self._change(queue, "cancel", jobs, {"dry_run": dry_run})
 
     async def reschedule(
-        self, queue: str, job: str | Event | Position, *, delay: float | None = None, due_at: datetime | None = None
-    ) -> Sequence[Position]:
-        """Makes waiting jobs due either after `delay` seconds or at `due_at`, up to 30 days ahead. Returns their positions."""
+        self, queue: str, jobs: _Selection, *, delay: float | None = None, due_at: datetime | None = None, dry_run: bool = False
+    ) -> ChangedJobs:
+        """Makes waiting jobs due either after `delay` seconds or at `due_at`, up to 30 days ahead."""
         due = encode("delay_ms", None if delay is None else milliseconds("delay", delay)) | encode("due_at", iso_time(due_at))
-        return await self._change(queue, "reschedule", selector_fields(job) | due)
+        return await self._change(queue, "reschedule", jobs, due | {"dry_run": dry_run})
 
-    async def run_now(self, queue: str, job: str | Event | Position) -> Sequence[Position]:
-        """Makes waiting jobs due immediately. Returns their positions."""
-        return await self.reschedule(queue, job, delay=0)
+    async def run_now(self, queue: str, jobs: _Selection, *, dry_run: bool = False) -> ChangedJobs:
+        """Makes waiting jobs due immediately."""
+        return await self.reschedule(queue, jobs, delay=0, dry_run=dry_run)
 
-    async def redrive(self, queue: str, dead_letters: Iterable[Event | Position]) -> int:
-        """Requeues the given dead letters, without retries. Returns their number."""
-        positions = [position_of(event) for event in dead_letters]
-        return await self._redrive(queue, {"events": positions}) if positions else 0
+    async def redrive(self, queue: str, jobs: _Selection, *, dry_run: bool = False) -> ChangedJobs:
+        """Requeues dead letters, without retries."""
+        return await self._change(queue, "redrive", jobs, {"dry_run": dry_run})
 
-    async def redrive_all(self, queue: str) -> int:
-        """Requeues all dead letters, without retries. Returns their number."""
-        return await self._redrive(queue, {"all": True})
+    async def discard(self, queue: str, jobs: _Selection, *, dry_run: bool = False) -> ChangedJobs:
+        """Discards dead letters, or an event that blocks an ordered queue, without retries. They remain in their topics."""
+        return await self._change(queue, "discard", jobs, {"dry_run": dry_run})
 
     async def clear_key(self, queue: str, key: str | bytes, *, topic: str | None = None) -> ClearedKey:
         """Dead-letters the unfinished jobs of a key, except one in flight, without retries. The queue must be ordered by key."""
@@ -89,25 +106,52 @@ class AsyncJobs:
             if result["complete"]:
                 return total
 
-    async def _redrive(self, queue: str, selection: Mapping[str, object]) -> int:
-        request = Request("POST", self._transport.path("queue", queue, "redrive"), has("count"), selection)
-        return int((await self._transport.call_once(request))["count"])
-
-    async def _jobs(self, queue: str, conditions: Mapping[str, object]) -> AsyncIterator[JobDescription]:
+    async def _pages(self, queue: str, fields: Mapping[str, object]) -> AsyncIterator[Any]:
+        query = {name: "true" if value is True else value for name, value in fields.items()}
         cursor = None
         while True:
-            path = self._transport.path("queue", queue, "jobs", **conditions, cursor=cursor)
+            path = self._transport.path("queue", queue, "jobs", **query, cursor=cursor)
             page = await self._transport.call(Request("GET", path, has("events"), parse=parse_events))
             _warn_of_skipped(queue, page)
-            for fields in page["events"]:
-                yield _parse_job(fields)
+            yield page
             if not (cursor := page["next_cursor"]):
                 return
 
-    async def _change(self, queue: str, action: str, fields: Mapping[str, object]) -> Sequence[Position]:
-        response = await self._transport.call(Request("POST", self._transport.path("queue", queue, action), has("jobs"), fields))
-        _warn_of_skipped(queue, response)
-        return cast(Sequence[Position], response["jobs"])
+    async def _change(self, queue: str, action: str, jobs: _Selection, settings: Mapping[str, object]) -> ChangedJobs:
+        total = ChangedJobs(count=0, skipped=0, jobs=[])
+        if isinstance(jobs, (str, Event, Mapping)):
+            selector = _selector_fields(jobs)
+        elif not isinstance(jobs, Sequence):
+            # An iterator may block, as that of `Jobs.list` does, so the I/O loop must not evaluate it.
+            raise TypeError(f"Select jobs by an id, a position, a list of positions or conditions, not by {type(jobs).__name__}.")
+        elif not jobs:
+            return total
+        else:
+            selector = {"events": [selector_fields(job) for job in jobs]}
+        # A repeated redrive or discard could reach a job that has failed again in between.
+        send = self._transport.call_once if action in ("redrive", "discard") else self._transport.call
+        cursor = None
+        while True:
+            fields = {**selector, **settings, **encode("cursor", cursor)}
+            page = await send(Request("POST", self._transport.path("queue", queue, action), has("count"), fields))
+            _warn_of_skipped(queue, page)
+            total["count"] += page["count"]
+            total["skipped"] += page["skipped"]
+            total["jobs"] += page.get("jobs", [])
+            if not (cursor := page["next_cursor"]):
+                return total
+
+
+def _selector_fields(jobs: str | Event | Mapping[str, object]) -> dict[str, object]:
+    if isinstance(jobs, (str, Event)) or "offset" in jobs:
+        return selector_fields(jobs)
+    fields: dict[str, object] = {}
+    for name, value in jobs.items():
+        if value is None:
+            # Omitting the condition would select more jobs.
+            raise TypeError(f"The condition {name!r} is None.")
+        fields |= key_field(value) if name == "key" else {name: value}
+    return fields
 
 
 def _warn_of_skipped(queue: str, response: Any) -> None:

@@ -211,6 +211,33 @@ class HistoryEntry(TypedDict):
     reason: str | None
 
 
+class JobConditions(TypedDict, total=False):
+    """Selects the jobs that meet all these conditions, none of which may be None. Stability: experimental."""
+
+    state: JobState
+    key: object
+    #: A CEL expression. See docs/filters.md.
+    filter: str
+    #: Text that the job's last error contains, case-sensitive.
+    error: str
+    #: These two need another condition.
+    topic: str
+    partition: int
+    #: Selects all unfinished jobs and dead letters. It cannot be combined with a condition.
+    all: Literal[True]
+
+
+class ChangedJobs(TypedDict):
+    """Stability: experimental."""
+
+    #: The number of changed jobs, or of those that a dry run would change.
+    count: int
+    #: The number of selected jobs whose state did not allow the change.
+    skipped: int
+    #: The positions of cancelled or rescheduled jobs. Empty after a dry run, `redrive` or `discard`.
+    jobs: list[Position]
+
+
 class ClearedKey(TypedDict):
     """Stability: experimental."""
 
