@@ -153,7 +153,7 @@ var MemberDocument;
 
 /**
  * @typedef {{topic: string, partition: number, consumer_id: ?number, position: ?number, committed: ?number, end_offset: number,
- *   last_stable_offset: number, lag: number}}
+ *   last_stable_offset: number, lag: number, failure: ?{offset: number, error: ?string, count: number, first_at: string, last_at: string}}}
  */
 var GroupPartition;
 

@@ -3,6 +3,7 @@
 import { get, pathOf } from './api.js';
 import { DeleteSection } from './delete.js';
 import { age, memberName, msSince, number, pluralize } from './format.js';
+import { Failures, linkToEvent } from './group-failures.js';
 import { groupStatus } from './groups.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
@@ -11,7 +12,7 @@ import { Problems } from './problems.js';
 import { ResetDialog } from './reset.js';
 import { link, navigate } from './route.js';
 import { Rows, Table } from './table.js';
-import { LagHistory } from './traffic.js';
+import { GroupProgress } from './traffic.js';
 import { Badge, Checkbox, Loaded, Section, Stats, View } from './ui.js';
 
 /** The partition table has a search box only above this row count. */
@@ -34,7 +35,8 @@ export function Group({ cluster, name }) {
     h(Loaded, { live }, (group) => [
       h(Problems, { cluster, type: 'group', name }),
       h(Summary, { group }),
-      h(LagHistory, { cluster, group: name }),
+      h(Failures, { group, onSkipped: live.reload }),
+      h(GroupProgress, { group }),
       h(Section, { title: 'Members' }, h(Members, { group })),
       h(
         Section,
@@ -61,9 +63,12 @@ function keyOf({ topic, partition }) {
 
 function Summary({ group }) {
   const members = group.members.filter((member) => member.active).length;
+  const status = group.partitions.some((each) => each.failure)
+    ? { tone: 'error', text: 'Blocked' }
+    : groupStatus({ active_members: members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] });
   return h(Stats, {
     stats: [
-      ['Status', h(Badge, groupStatus({ active_members: members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] }))],
+      ['Status', h(Badge, status)],
       ['Lag', number(group.lag), group.lag === 1 ? 'event' : 'events'],
       ['Behind by', age(group.lag_ms)],
       ['Active members', members, group.state === 'balancing' && 'rebalancing'],
@@ -77,13 +82,11 @@ function columnsOf({ cluster, group, members }) {
     active.flatMap((member) => [...member.assignment, ...member.revoking].map((each) => [keyOf(each), memberName(member)])),
   );
   const next = (each) => each.last_stable_offset - each.lag;
-  const toNext = (each) =>
-    link(['topic', cluster, each.topic], {
-      partition: each.partition,
-      offset: next(each),
-      event: `${each.partition}-${next(each)}`,
-      group,
-    });
+  const showNext = (each) =>
+    each.failure
+      ? h('a', { href: linkToEvent(cluster, each, each.failure.offset) }, h(Badge, { tone: 'error', text: 'Failed' }))
+      : each.lag > 0 &&
+        h('a', { href: linkToEvent(cluster, each, next(each), { group }), 'aria-label': `Open the next event of ${keyOf(each)}` }, 'Open');
   return [
     { name: 'topic', value: (each) => each.topic, show: (each) => h('a', { href: link(['topic', cluster, each.topic]) }, each.topic) },
     { name: 'partition', value: (each) => each.partition },
@@ -92,13 +95,7 @@ function columnsOf({ cluster, group, members }) {
     { name: 'committed', isNumber: true, isMinor: true, value: (each) => each.committed, format: number },
     { name: 'end', isNumber: true, isMinor: true, value: (each) => each.end_offset, format: number },
     { name: 'lag', isNumber: true, value: (each) => each.lag, format: number },
-    {
-      name: 'next',
-      title: 'next event',
-      isNumber: true,
-      value: next,
-      show: (each) => each.lag > 0 && h('a', { href: toNext(each), 'aria-label': `Open the next event of ${keyOf(each)}` }, 'Open'),
-    },
+    { name: 'next', title: 'next event', isNumber: true, value: next, show: showNext },
   ];
 }
 

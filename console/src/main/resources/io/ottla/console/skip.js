@@ -2,6 +2,7 @@
 
 import { get, getAll, pathOf, sendJson } from './api.js';
 import { pluralize } from './format.js';
+import { failedEventName } from './group-failures.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
 import { h, useState } from './preact.js';
 import { ActiveMembersWarning } from './reset.js';
@@ -23,6 +24,10 @@ async function checkSkip({ cluster, topic, group, event: { partition, offset } }
   const next = events[0]?.offset ?? Infinity;
   if (next > offset) {
     return { members, blockedReason: `${group} is already past this event.` };
+  }
+  const failed = partitions.find((each) => each.failure);
+  if (failed) {
+    return { members, blockedReason: `${group} has failed on ${failedEventName(failed)}. Skip that event on the group’s page.` };
   }
   const earlier = `${group} continues at offset ${next}. Skipping this event would also skip up to ${pluralize(offset - next, 'earlier event')}.`;
   return { members, blockedReason: next < offset ? earlier : null };
@@ -71,6 +76,7 @@ function SkipFor(skip) {
               null,
               `${group} will continue at offset ${event.offset + 1} of partition ${event.partition}. No other event is skipped.`,
             ),
+            h('p', null, 'No consumer has reported a failure of this event. Check your application’s log before you skip it.'),
             h(ActiveMembersWarning, { members }),
           ],
     ),

@@ -2,16 +2,22 @@
 
 import { get, pathOf } from './api.js';
 import { Chart } from './chart.js';
-import { bytes, rate } from './format.js';
+import { age, bytes, rate } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
-import { Loaded, Section } from './ui.js';
+import { Badge, Loaded, Section, Stats } from './ui.js';
 
 /** The minimum number of intervals shown, even if the server started more recently. */
 const MIN_INTERVALS = 30;
 
 /** The minimum number of minutes in the chart of a queue. */
 const MIN_QUEUE_MINUTES = 10;
+
+/** The period over which a group's rates are averaged. */
+const RATE_PERIOD_MS = 60_000;
+
+/** Consumers commit every few seconds, so a smaller lag is no backlog. */
+const MIN_TREND_LAG_MS = 10_000;
 
 /**
  * Builds the chart properties for the last hour, starting at the first available sample.
@@ -35,11 +41,11 @@ function chartOf(title, history, series, minIntervals = MIN_INTERVALS) {
 }
 
 /** Builds the chart properties for the publish and read rates, per second. */
-function ratesOf(title, history, published, read) {
+function ratesOf(title, history, published, read, readName = 'read') {
   const perSecond = (counts) => counts.map((count) => (count === null ? null : (count * 1000) / history.interval_ms));
   return chartOf(title, history, [
     { name: 'published', values: perSecond(published) },
-    { name: 'read', values: perSecond(read) },
+    { name: readName, values: perSecond(read) },
   ]);
 }
 
@@ -77,10 +83,60 @@ export function TotalTraffic({ clusters }) {
   );
 }
 
-/** A chart of a group's lag over the last hour. */
-export function LagHistory({ cluster, group }) {
-  const live = useLive((signal) => get('/history', { cluster, group }, signal), [cluster, group], 10_000);
-  return h(Loaded, { live }, (history) => h(Chart, { format: rate, ...chartOf('Lag', history, [{ name: 'lag', values: history.lag }]) }));
+/**
+ * Returns a group's average rates per second over the last minute, or null if none of its intervals is known.
+ *
+ * @param {{interval_ms: number, published_events: !Array<?number>, consumed_events: !Array<?number>}} history
+ * @return {?{published: number, consumed: number}}
+ */
+function recentRates({ interval_ms: intervalMs, published_events: published, consumed_events: consumed }) {
+  const recent = [...published.keys()].slice(-RATE_PERIOD_MS / intervalMs);
+  const known = recent.filter((index) => published[index] !== null && consumed[index] !== null);
+  const average = (counts) => (known.reduce((sum, index) => sum + counts[index], 0) * 1000) / (known.length * intervalMs);
+  return known.length > 0 ? { published: average(published), consumed: average(consumed) } : null;
+}
+
+/** Returns whether a group is catching up, and the time that it will take at these rates. */
+function trendOf({ lag, lag_ms: lagMs }, rates) {
+  if (lag === 0 || (rates?.consumed > 0 && lagMs !== null && lagMs < MIN_TREND_LAG_MS)) {
+    return [h(Badge, { tone: 'good', text: 'Up to date' })];
+  }
+  if (!rates) {
+    return ['–'];
+  }
+  const gain = rates.consumed - rates.published;
+  return gain > 0
+    ? [h(Badge, { tone: 'good', text: 'Catching up' }), `${age((lag / gain) * 1000)} left`]
+    : [h(Badge, { tone: 'warning', text: gain < 0 ? 'Falling behind' : 'Not catching up' })];
+}
+
+/** A group's rates of publishing and consuming, and charts of them and of its lag over the last hour. */
+export function GroupProgress({ group }) {
+  const query = { cluster: group.cluster, group: group.group };
+  const live = useLive((signal) => get('/history', query, signal), [query.cluster, query.group], 10_000);
+  return h(
+    Section,
+    { title: 'Progress' },
+    h(Loaded, { live }, (history) => {
+      const { published_events: published, consumed_events: consumed } = history;
+      const rates = recentRates(history);
+      return [
+        h(Stats, {
+          stats: [
+            ['Published, last minute', rate(rates?.published), rates && 'per second'],
+            ['Consumed, last minute', rate(rates?.consumed), rates && 'per second'],
+            ['Trend', ...trendOf(group, rates)],
+          ],
+        }),
+        h(
+          'div',
+          { class: 'cards' },
+          h(Chart, { format: rate, ...chartOf('Lag', history, [{ name: 'lag', values: history.lag }]) }),
+          h(Chart, { format: rate, ...ratesOf('Events per second', history, published, consumed, 'consumed') }),
+        ),
+      ];
+    }),
+  );
 }
 
 /**

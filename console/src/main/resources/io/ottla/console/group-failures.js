@@ -1,0 +1,85 @@
+/** Shows the events on which a group's consumers have reported failures, and skips one of them. */
+
+import { pathOf, sendJson } from './api.js';
+import { number, pluralize } from './format.js';
+import { useAction } from './live.js';
+import { canOperate } from './permissions.js';
+import { h, useState } from './preact.js';
+import { link } from './route.js';
+import { Dialog, Form, Notice, PropertyList, RelativeTime, Section } from './ui.js';
+
+/** Returns the link to an event of one of a group's partitions. */
+export function linkToEvent(cluster, { topic, partition }, offset, query = {}) {
+  return link(['topic', cluster, topic], { partition, offset, event: `${partition}-${offset}`, ...query });
+}
+
+/** Names the failed event of a partition. */
+export function failedEventName({ topic, partition, failure }) {
+  return `offset ${failure.offset} of ${topic}, partition ${partition}`;
+}
+
+/** Lists the failed events of a group. Renders nothing if there are none. */
+export function Failures({ group, onSkipped }) {
+  // A copy of the partition, so that a later report cannot change what the dialog skips.
+  const [selected, setSelected] = useState(null);
+  const [skipped, setSkipped] = useState(null);
+  const blocked = group.partitions.filter((each) => each.failure);
+  const finish = () => {
+    setSkipped(selected);
+    setSelected(null);
+    onSkipped();
+  };
+  return [
+    skipped && h(Notice, null, `Skipped ${failedEventName(skipped)}.`),
+    blocked.length > 0 &&
+      h(
+        Section,
+        { title: blocked.length === 1 ? 'Failed event' : 'Failed events' },
+        blocked.map((progress) => h(Failure, { key: failedEventName(progress), group, progress, onSkip: () => setSelected(progress) })),
+      ),
+    selected && h(SkipDialog, { group, progress: selected, onClose: () => setSelected(null), onSkipped: finish }),
+  ];
+}
+
+function Failure({ group, progress, onSkip }) {
+  const { offset, error, count, first_at: firstAt, last_at: lastAt } = progress.failure;
+  const committed = progress.committed ?? 0;
+  const name = failedEventName(progress);
+  return h(
+    'div',
+    { class: 'card failure' },
+    h(PropertyList, {
+      items: [
+        ['Event', h('a', { href: linkToEvent(group.cluster, progress, offset) }, name)],
+        ['Error', error === null ? 'Shown only with permission to consume this topic.' : h('strong', { class: 'failed' }, error)],
+        ['Failures', [number(count), ', first ', h(RelativeTime, { at: firstAt }), ', last ', h(RelativeTime, { at: lastAt })]],
+      ],
+    }),
+    committed < offset
+      ? h(
+          'p',
+          { class: 'hint' },
+          `The group continues at offset ${committed}, so a skip would also lose up to ${pluralize(offset - committed, 'earlier event')}. `,
+          'Run the consumer with one event per page until it fails again.',
+        )
+      : canOperate() && h('button', { type: 'button', 'aria-label': `Skip this event: ${name}`, onClick: onSkip }, 'Skip this event…'),
+  );
+}
+
+function SkipDialog({ group: { cluster, group }, progress, onClose, onSkipped }) {
+  const { topic, partition, failure } = progress;
+  const [run, state] = useAction(async () => {
+    await sendJson('POST', pathOf('group', group, 'skip'), { cluster, topic, partition, offset: failure.offset });
+    onSkipped();
+  });
+  return h(
+    Dialog,
+    { title: 'Skip the failed event', onClose },
+    h(
+      Form,
+      { submitLabel: 'Skip 1 event', run, state, kind: 'danger' },
+      h('p', null, `${group} will not process ${failedEventName(progress)}. The event stays in its topic, and no other is skipped.`),
+      h('p', null, 'If the cause is not the event itself, such as a database that is down, repair that instead.'),
+    ),
+  );
+}
