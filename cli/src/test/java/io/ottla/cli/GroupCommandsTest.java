@@ -54,6 +54,38 @@ class GroupCommandsTest {
   }
 
   @Test
+  void showsWhereAGroupIsBlockedAndOffersToSkipOnlyItsNextEvent() {
+    String failure =
+        """
+        "lag":9,"failure":{"offset":%s,"error":"bad\\norder","count":3,\
+        "first_at":"2026-01-31T12:00:00Z","last_at":"2026-01-31T12:00:04Z"}}]\
+        """;
+    shell.server.stub("GET /group/g1", 200, GROUP.replace("\"lag\":9}]", failure.formatted(0)));
+    shell.server.stub("GET /group/g2", 200, GROUP.replace("\"lag\":9}]", failure.formatted(4)));
+
+    assertThat(shell.run("group", "describe", "g1").out())
+        .endsWith(
+            """
+            Blocked at offset 0 of partition 0 of topic liked.
+            FAILURES  FIRST                 LAST                  ERROR
+                   3  2026-01-31T12:00:00Z  2026-01-31T12:00:04Z  bad order
+            Fix the consumer, or skip the event:
+              $ ottla group skip --cluster=c1 --topic=liked --partition=0 --offset=0 -- 'g1'
+            """);
+    assertThat(shell.run("group", "describe", "g2").out())
+        .contains("Blocked at offset 4")
+        .doesNotContain("ottla group skip");
+  }
+
+  @Test
+  void skipsAnEvent() {
+    shell.server.stub("POST /group/g1/skip", 200, COMMITTED);
+
+    assertThat(shell.run("group", "skip", "g1", "-t=liked", "--partition=1", "--offset=5").err())
+        .contains("skipped offset 5 of partition 1 of topic liked for group g1");
+  }
+
+  @Test
   void describesAndDeletesGroup() {
     shell.server.stub("GET /group/g1", 200, GROUP);
     shell.server.stub("DELETE /group/g1", 204, "");

@@ -6,24 +6,29 @@ import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
+import io.ottla.client.TopicPartition;
+import io.ottla.client.admin.CommittedOffsets;
 import io.ottla.client.admin.GroupDescription;
 import io.ottla.client.admin.GroupListing;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionProgress;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code ./ottla group}. */
 @Command(
     name = "group",
-    description = "Describes and deletes consumer groups.",
+    description = "Describes, unblocks and deletes consumer groups.",
     mixinStandardHelpOptions = true,
     subcommands = {
       GroupCommands.GroupList.class,
       GroupCommands.GroupDescribe.class,
+      GroupCommands.GroupSkip.class,
       GroupCommands.GroupDelete.class
     })
 public final class GroupCommands {
@@ -71,7 +76,10 @@ public final class GroupCommands {
 
   @Command(
       name = "describe",
-      description = {"Shows a group's members, offsets and lag.", "Stability: stable."})
+      description = {
+        "Shows a group's members, offsets and lag, and where it is blocked.",
+        "Stability: stable."
+      })
   static final class GroupDescribe extends GroupSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {
@@ -91,6 +99,43 @@ public final class GroupCommands {
           .print(console());
       memberTable(group).printSection(console());
       partitionTable(group).printSection(console());
+      group.partitions().forEach(progress -> printFailure(group, progress));
+    }
+
+    private void printFailure(GroupDescription group, PartitionProgress progress) {
+      PartitionProgress.Failure failure = progress.failure();
+      if (failure == null) {
+        return;
+      }
+      console().printLine("");
+      console()
+          .printLine(
+              "Blocked at "
+                  + position(progress.topic(), progress.partition(), failure.offset())
+                  + ".");
+      new Table("FAILURES", "FIRST", "LAST", "ERROR")
+          .addRow(failure.count(), failure.firstAt(), failure.lastAt(), failure.error())
+          .print(console());
+      if (failure.offset() == Objects.requireNonNullElse(progress.committed(), 0L)) {
+        console().printLine("Fix the consumer, or skip the event:");
+        console().printLine("  $ " + skipCommand(group, progress, failure.offset()));
+      } else {
+        console()
+            .printLine(
+                "Fix the consumer. To skip only this event, first let it commit the earlier ones.");
+      }
+    }
+
+    /** The group's name is chosen by a client, so it is quoted for a POSIX shell. */
+    private static String skipCommand(
+        GroupDescription group, PartitionProgress progress, long offset) {
+      return "ottla group skip --cluster=%s --topic=%s --partition=%s --offset=%s -- '%s'"
+          .formatted(
+              group.cluster(),
+              progress.topic(),
+              progress.partition(),
+              offset,
+              group.group().replace("'", "'\\''"));
     }
 
     private static Table memberTable(GroupDescription group) {
@@ -119,6 +164,52 @@ public final class GroupCommands {
       }
       return table;
     }
+  }
+
+  @Command(
+      name = "skip",
+      description = {
+        "Skips the event at which a group is blocked. Its consumers may keep running.",
+        "Only an event that 'ottla group describe' shows as failed can be skipped.",
+        "Stability: experimental."
+      })
+  static final class GroupSkip extends GroupSubcommand {
+    @Option(
+        names = {"-t", "--topic"},
+        paramLabel = "TOPIC",
+        completionCandidates = Completions.Topics.class,
+        required = true,
+        description = "Topic of the event.")
+    private String topic;
+
+    @Option(
+        names = "--partition",
+        paramLabel = "N",
+        required = true,
+        description = "Partition of the event.")
+    private int partition;
+
+    @Option(
+        names = "--offset",
+        paramLabel = "N",
+        required = true,
+        description = "Offset of the event.")
+    private long offset;
+
+    @Mixin private Confirmation confirmation;
+
+    @Override
+    protected void run(OttlaAdmin admin) {
+      String event = position(topic, partition, offset) + " for group " + name;
+      confirm(confirmation, () -> "skip " + event + "?");
+      CommittedOffsets committed =
+          admin.skipEvent(cluster.name(), name, new TopicPartition(topic, partition), offset);
+      report("skipped " + event, committed.json());
+    }
+  }
+
+  private static String position(String topic, int partition, long offset) {
+    return "offset %s of partition %s of topic %s".formatted(offset, partition, topic);
   }
 
   @Command(
