@@ -78,7 +78,7 @@ function SkipDialog({ group: { cluster, group }, progress, onClose, onSkipped })
     h(
       Form,
       { submitLabel: 'Skip 1 event', run, state, kind: 'danger' },
-      h('p', null, `${group} will not process ${failedEventName(progress)}. The event stays in its topic, and no other is skipped.`),
+      h('p', null, `Group ${group} will not process ${failedEventName(progress)}. The event stays in its topic, and no other is skipped.`),
       h('p', null, 'If the cause is not the event itself, such as a database that is down, repair that instead.'),
     ),
   );

@@ -33,10 +33,10 @@ export function Group({ cluster, name }) {
       actions: canOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setResetting(true) }, 'Reset offsets'),
     },
     h(Loaded, { live }, (group) => [
-      h(Problems, { cluster, type: 'group', name }),
+      h(Problems, { cluster, type: 'group', name, version: group.partitions.filter((each) => each.failure).length }),
       h(Summary, { group }),
       h(Failures, { group, onSkipped: live.reload }),
-      h(GroupProgress, { group }),
+      h(GroupProgress, { group, hasBacklog: group.lag > 0 && statusOf(group).tone !== 'good' }),
       h(Section, { title: 'Members' }, h(Members, { group })),
       h(
         Section,
@@ -61,17 +61,23 @@ function keyOf({ topic, partition }) {
   return `${topic}/${partition}`;
 }
 
-function Summary({ group }) {
-  const members = group.members.filter((member) => member.active).length;
-  const status = group.partitions.some((each) => each.failure)
+function countActive(members) {
+  return members.filter((member) => member.active).length;
+}
+
+function statusOf({ members, partitions, lag, lag_ms: lagMs }) {
+  return partitions.some((each) => each.failure)
     ? { tone: 'error', text: 'Blocked' }
-    : groupStatus({ active_members: members, lag: group.lag, lag_ms: group.lag_ms, recent_lags: [] });
+    : groupStatus({ active_members: countActive(members), lag, lag_ms: lagMs, recent_lags: [] });
+}
+
+function Summary({ group }) {
   return h(Stats, {
     stats: [
-      ['Status', h(Badge, status)],
+      ['Status', h(Badge, statusOf(group))],
       ['Lag', number(group.lag), group.lag === 1 ? 'event' : 'events'],
       ['Behind by', age(group.lag_ms)],
-      ['Active members', members, group.state === 'balancing' && 'rebalancing'],
+      ['Active members', countActive(group.members), group.state === 'balancing' && 'rebalancing'],
     ],
   });
 }

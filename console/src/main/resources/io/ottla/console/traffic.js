@@ -16,9 +16,6 @@ const MIN_QUEUE_MINUTES = 10;
 /** The period over which a group's rates are averaged. */
 const RATE_PERIOD_MS = 60_000;
 
-/** Consumers commit every few seconds, so a smaller lag is no backlog. */
-const MIN_TREND_LAG_MS = 10_000;
-
 /**
  * Builds the chart properties for the last hour, starting at the first available sample.
  *
@@ -97,10 +94,7 @@ function recentRates({ interval_ms: intervalMs, published_events: published, con
 }
 
 /** Returns whether a group is catching up, and the time that it will take at these rates. */
-function trendOf({ lag, lag_ms: lagMs }, rates) {
-  if (lag === 0 || (rates?.consumed > 0 && lagMs !== null && lagMs < MIN_TREND_LAG_MS)) {
-    return [h(Badge, { tone: 'good', text: 'Up to date' })];
-  }
+function trendOf(lag, rates) {
   if (!rates) {
     return ['–'];
   }
@@ -111,7 +105,7 @@ function trendOf({ lag, lag_ms: lagMs }, rates) {
 }
 
 /** A group's rates of publishing and consuming, and charts of them and of its lag over the last hour. */
-export function GroupProgress({ group }) {
+export function GroupProgress({ group, hasBacklog }) {
   const query = { cluster: group.cluster, group: group.group };
   const live = useLive((signal) => get('/history', query, signal), [query.cluster, query.group], 10_000);
   return h(
@@ -123,9 +117,9 @@ export function GroupProgress({ group }) {
       return [
         h(Stats, {
           stats: [
-            ['Published, last minute', rate(rates?.published), rates && 'per second'],
-            ['Consumed, last minute', rate(rates?.consumed), rates && 'per second'],
-            ['Trend', ...trendOf(group, rates)],
+            ['Published', rate(rates?.published), rates && 'per second'],
+            ['Consumed', rate(rates?.consumed), rates && 'per second'],
+            ['Trend', ...(hasBacklog ? trendOf(group.lag, rates) : [h(Badge, { tone: 'good', text: 'No backlog' })])],
           ],
         }),
         h(
