@@ -4,6 +4,7 @@ import { getAll } from './api.js';
 import { age, number } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
+import { Problems } from './problems.js';
 import { link, useRoute } from './route.js';
 import { clusterColumn, Table } from './table.js';
 import { Badge, Loaded, QueryCheckbox, View } from './ui.js';
@@ -96,7 +97,7 @@ const DETAILS = [
 /** The view of all groups. */
 export function Groups() {
   const { cluster = '' } = useRoute().query;
-  return h(View, { title: cluster ? `Groups of ${cluster}` : 'Groups' }, h(GroupList, { cluster }));
+  return h(View, { title: cluster ? `Groups of ${cluster}` : 'Groups' }, h(Problems, { cluster, type: 'group' }), h(GroupList, { cluster }));
 }
 
 /** Lists the groups of one or all clusters. With `topic`, lists only the groups that consume it, with their lag in that topic. */

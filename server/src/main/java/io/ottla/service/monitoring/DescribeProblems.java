@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.BinaryOperator;
 
 /**
  * Lists the current problems of a deployment for one principal. Thread-safe.
@@ -223,7 +224,7 @@ public final class DescribeProblems {
     return problems;
   }
 
-  /** Returns one problem per group, with the earliest start among its visible topics. */
+  /** Returns one problem per group: the most urgent among its visible topics. */
   private List<HealthProblem> groupProblems(Cluster cluster, Collection<NodeReport> reports) {
     Map<String, GroupDelay> byGroup = new HashMap<>();
     reports.stream()
@@ -234,19 +235,14 @@ public final class DescribeProblems {
                 authorization.allowsTopicInGroup(delay.cluster(), delay.topic(), delay.group()))
         .forEach(
             delay ->
-                byGroup.merge(
-                    delay.group(),
-                    delay,
-                    (one, other) -> one.since().isAfter(other.since()) ? other : one));
+                byGroup.merge(delay.group(), delay, BinaryOperator.minBy(GroupDelay.BY_URGENCY)));
     List<HealthProblem> problems = new ArrayList<>();
     for (GroupDelay delay : byGroup.values()) {
-      String predicate =
-          delay.kind() == ProblemKind.GROUP_LAGGING ? "is lagging" : "has lag and no consumers";
       problems.add(
           HealthProblem.of(
                   delay.kind(),
                   Resource.of(ResourceType.GROUP, delay.cluster(), delay.group()),
-                  "Consumer group \"%s\" %s.".formatted(delay.group(), predicate))
+                  "Consumer group \"%s\" %s.".formatted(delay.group(), delay.predicate()))
               .withSince(Optional.of(delay.since()))
               .withCommandOnResource("group describe"));
     }

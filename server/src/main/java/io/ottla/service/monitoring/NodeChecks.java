@@ -13,6 +13,9 @@ import io.ottla.platform.disk.ByteSizes;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.consumer.GroupLags;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.FailureReports.Failure;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.monitoring.ClusterStats.ReplicaStats;
 import io.ottla.service.monitoring.HealthProblem.Resource;
 import io.ottla.service.monitoring.HealthProblem.ResourceType;
@@ -54,6 +57,7 @@ public final class NodeChecks {
   private final Deployment deployment;
   private final Readiness readiness;
   private final TimeLagSampler timeLagSampler;
+  private final GroupCoordinators coordinators;
 
   /** Asks a node for its problems. */
   @JsonTypeName("node_problems")
@@ -76,14 +80,29 @@ public final class NodeChecks {
   /**
    * A group that is behind in one topic.
    *
-   * @param kind {@link ProblemKind#GROUP_LAGGING} or {@link ProblemKind#GROUP_WITHOUT_CONSUMERS}
+   * @param predicate what is wrong, such as "is lagging". It never quotes a consumer's error
    */
-  record GroupDelay(String cluster, String group, String topic, ProblemKind kind, Instant since) {}
+  record GroupDelay(
+      String cluster,
+      String group,
+      String topic,
+      ProblemKind kind,
+      String predicate,
+      Instant since) {
+    /** The most urgent kind first, and within it the earliest start. */
+    static final Comparator<GroupDelay> BY_URGENCY =
+        Comparator.comparing(GroupDelay::kind).thenComparing(GroupDelay::since);
+  }
 
-  public NodeChecks(Deployment deployment, Readiness readiness, TimeLagSampler timeLagSampler) {
+  public NodeChecks(
+      Deployment deployment,
+      Readiness readiness,
+      TimeLagSampler timeLagSampler,
+      GroupCoordinators coordinators) {
     this.deployment = deployment;
     this.readiness = readiness;
     this.timeLagSampler = timeLagSampler;
+    this.coordinators = coordinators;
   }
 
   /** Starts to respond to other nodes. */
@@ -126,7 +145,7 @@ public final class NodeChecks {
     }
     problems.sort(HealthProblem.BY_URGENCY);
     privileged.sort(HealthProblem.BY_URGENCY);
-    groups.sort(Comparator.comparing(GroupDelay::kind));
+    groups.sort(GroupDelay.BY_URGENCY);
     return new NodeReport(
         truncate(problems),
         truncate(privileged),
@@ -253,6 +272,10 @@ public final class NodeChecks {
       if (!scope.includes(Resource.of(ResourceType.GROUP, cluster.name(), group.name()))) {
         continue;
       }
+      for (Failure failure :
+          coordinators.runtimeFor(cluster, group.name()).failures().list(group)) {
+        blockedAt(cluster, group, failure).ifPresent(delays::add);
+      }
       for (Map.Entry<String, OptionalLong> lag : lags.lagByTopic(group).entrySet()) {
         if (lag.getValue().isEmpty()) {
           isComplete = false;
@@ -266,6 +289,27 @@ public final class NodeChecks {
     return isComplete;
   }
 
+  private static Optional<GroupDelay> blockedAt(Cluster cluster, Group group, Failure failure) {
+    Instant since = Instant.ofEpochMilli(cluster.clock().now().toWallMs(failure.firstMs()));
+    String predicate =
+        "is blocked at offset %s of %s"
+            .formatted(
+                failure.offset(),
+                CoordinatorErrors.describePartition(failure.partition(), cluster.view()));
+    return cluster
+        .view()
+        .topic(failure.partition().topicId())
+        .map(
+            topic ->
+                new GroupDelay(
+                    cluster.name(),
+                    group.name(),
+                    topic.name(),
+                    ProblemKind.GROUP_BLOCKED,
+                    predicate,
+                    since));
+  }
+
   /** Decides whether a group's uncommitted events in a topic are a problem. */
   private Optional<GroupDelay> delayIn(Cluster cluster, Group group, String topic) {
     ClockReading now = cluster.clock().now();
@@ -277,7 +321,12 @@ public final class NodeChecks {
           .map(
               oldest ->
                   new GroupDelay(
-                      cluster.name(), group.name(), topic, ProblemKind.GROUP_LAGGING, oldest));
+                      cluster.name(),
+                      group.name(),
+                      topic,
+                      ProblemKind.GROUP_LAGGING,
+                      "is lagging",
+                      oldest));
     }
     long idleMs = group.idleMs(now.guardedMs());
     return idleMs == 0 || idleMs >= ABANDONED_AFTER.toMillis()
@@ -288,6 +337,7 @@ public final class NodeChecks {
                 group.name(),
                 topic,
                 ProblemKind.GROUP_WITHOUT_CONSUMERS,
+                "has lag and no consumers",
                 wallTime.minusMillis(idleMs)));
   }
 }

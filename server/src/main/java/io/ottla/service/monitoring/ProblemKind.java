@@ -97,6 +97,11 @@ public enum ProblemKind {
       Severity.ERROR,
       "Events are being retried, and none has succeeded in the last five minutes. Fix the cause of"
           + " their errors, and then run them."),
+  /** Since: the first report of the failure. */
+  GROUP_BLOCKED(
+      Severity.ERROR,
+      "Its consumers have failed on this event. Read their error, and then fix its cause or skip"
+          + " the event."),
   /** Since: the last request of a worker. */
   NO_WORKERS(
       Severity.WARNING,

@@ -155,6 +155,11 @@ class AnyNodeTest {
       for (int _ : nodes.ids()) {
         assertThat(get("/group/$").at("/partitions/0/failure/offset").asInt(-1)).isEqualTo(offset);
       }
+      for (int _ : nodes.ids()) {
+        await()
+            .until(
+                () -> get("/problems?name=$").findValuesAsString("code").contains("group_blocked"));
+      }
       send("POST", "/group/$/skip", position + "}").ok(200);
     }
   }

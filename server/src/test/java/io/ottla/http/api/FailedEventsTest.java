@@ -83,6 +83,21 @@ class FailedEventsTest {
   }
 
   @Test
+  void blockedGroupIsOneProblemWithThePositionAndWithoutTheError() {
+    assertThat(report("'offset':0,'error':'private'").status()).isEqualTo(204);
+    leave();
+
+    JsonNode problems = api.get("/problems?type=group&name=" + name).ok(200);
+
+    assertThat(problems.findValuesAsString("code")).containsExactly("group_blocked");
+    assertThat(problems.toString())
+        .contains("is blocked at offset 0 of partition 0 of topic " + name)
+        .doesNotContain("private");
+    skip(0, 0).ok(200);
+    assertThat(api.get("/problems?type=group&name=" + name).text()).doesNotContain("group_blocked");
+  }
+
+  @Test
   void reportEndsWithACommit() {
     reportAndCommit(2);
     post("/offset", "{'cursor':'" + cursor + "'}").ok(200);

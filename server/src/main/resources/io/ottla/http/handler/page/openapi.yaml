@@ -6555,6 +6555,7 @@ components:
             - stalled
             - unreadable
             - failing
+            - group_blocked
             - no_workers
             - blocked
             - throttled
