@@ -1,17 +1,22 @@
 package io.ottla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.ottla.client.consumer.ConsumerConfig;
+import io.ottla.client.consumer.OttlaConsumer;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FakeServer;
 import io.ottla.testkit.Incidents;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.TmpfsDisk;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -52,6 +57,23 @@ class IncidentsIT {
         Api _ = api) {
       // Closes those that were opened, in reverse order.
     }
+  }
+
+  @Test
+  void poisonMessageIsCuredBySkippingIt() throws IOException, InterruptedException {
+    Set<String> remaining = Incidents.publishPoisonMessage(api);
+    assertThatIllegalArgumentException().isThrownBy(() -> consumeOrders(api.url(), remaining));
+
+    assertThat(run("status"))
+        .contains("is blocked at offset 2 of partition 1 of topic checkouts.")
+        .contains("$ ottla group describe --cluster main payments");
+    String skip = "group skip --cluster=main --topic=checkouts --partition=1 --offset=2 -- ";
+    assertThat(run("group describe --cluster main payments"))
+        .contains("the amount is not a number", "$ ottla " + skip + "'payments'");
+    run(skip + "payments");
+
+    consumeOrders(api.url(), remaining);
+    awaitNoProblems();
   }
 
   @Test
@@ -142,5 +164,21 @@ class IncidentsIT {
                 .toArray(String[]::new));
     assertThat(result.exitCode()).as(result.err()).isZero();
     return String.join("\n", result.lines());
+  }
+
+  /** Runs a consumer of the group {@code payments} until it fails or no order remains. */
+  private static void consumeOrders(URI url, Set<String> remaining) {
+    var config = ConsumerConfig.builder(url.toString()).group("payments").build();
+    try (var consumer = new OttlaConsumer(config)) {
+      consumer.subscribe(Incidents.ORDERS_TOPIC);
+      consumer.run(
+          record -> {
+            Incidents.processOrder(record.valueText());
+            remaining.remove(record.valueText());
+            if (remaining.isEmpty()) {
+              consumer.wakeup();
+            }
+          });
+    }
   }
 }

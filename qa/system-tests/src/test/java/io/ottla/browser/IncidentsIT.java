@@ -2,17 +2,22 @@ package io.ottla.browser;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
 import com.microsoft.playwright.options.ColorScheme;
+import io.ottla.client.consumer.ConsumerConfig;
+import io.ottla.client.consumer.OttlaConsumer;
 import io.ottla.testkit.FakeServer;
 import io.ottla.testkit.Incidents;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,6 +30,43 @@ class IncidentsIT {
   @RegisterExtension
   static final ConsoleExtension console =
       ConsoleExtension.of(() -> ConsoleServer.startOnSmallDisk(Incidents.SMALL_DISK_BYTES));
+
+  @Test
+  void poisonMessageIsCuredBySkippingIt() throws IOException, InterruptedException {
+    String problem =
+        "Consumer group \"payments\" is blocked at offset 2 of partition 1 of topic checkouts.";
+    Set<String> remaining = Incidents.publishPoisonMessage(console.api());
+    for (int start = 0; start < 3; start++) {
+      assertThatIllegalArgumentException()
+          .isThrownBy(() -> consumeOrders(console.api().url(), remaining));
+    }
+    for (int amount = 100; amount < 105; amount++) {
+      console.post("/events", "{'topic':'checkouts','partition':2,'value':" + amount + "}", 201);
+      remaining.add(Integer.toString(amount));
+    }
+    console.open("group/main/payments");
+    console.link("Open the next event of checkouts/2").click();
+    console.click("Skip for a group…");
+    assertThat(console.dialog()).containsText("has failed on offset 2 of checkouts, partition 1");
+    assertThat(console.button("Skip this event")).isDisabled();
+
+    console.open("");
+    console.problem(problem).click();
+    assertThat(console.stat("Status")).hasText("Blocked");
+    assertThat(console.text("the amount is not a number: \"twelve\"")).isVisible();
+    assertThat(console.rows("Partitions").getByText("Failed")).hasCount(1);
+    assertThat(console.stat("Trend")).hasText(Pattern.compile("Not catching up|Falling behind"));
+    inspect("poison-message-group");
+    console.click("Skip this event: offset 2 of checkouts, partition 1");
+    inspect("poison-message-dialog");
+    console.click("Skip 1 event");
+    assertThat(console.text("Skipped offset 2 of checkouts, partition 1.")).isVisible();
+    assertThat(console.link(problem)).hasCount(0);
+
+    consumeOrders(console.api().url(), remaining);
+    assertThat(console.stat("Lag")).hasText("0 events");
+    assertThat(console.stat("Trend")).hasText("No backlog");
+  }
 
   @Test
   void retriesOfAQueueAndAWebhookAreRunAfterAnOutage() throws IOException, InterruptedException {
@@ -149,5 +191,21 @@ class IncidentsIT {
   private static void saveScreenshot(String name) {
     Path path = Path.of("target", "screenshots", name + ".png");
     console.page().screenshot(new Page.ScreenshotOptions().setPath(path).setFullPage(true));
+  }
+
+  /** Runs a consumer of the group {@code payments} until it fails or no order remains. */
+  private static void consumeOrders(URI url, Set<String> remaining) {
+    var config = ConsumerConfig.builder(url.toString()).group("payments").build();
+    try (var consumer = new OttlaConsumer(config)) {
+      consumer.subscribe(Incidents.ORDERS_TOPIC);
+      consumer.run(
+          record -> {
+            Incidents.processOrder(record.valueText());
+            remaining.remove(record.valueText());
+            if (remaining.isEmpty()) {
+              consumer.wakeup();
+            }
+          });
+    }
   }
 }

@@ -5,8 +5,10 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -29,6 +31,9 @@ public final class Incidents {
 
   /** The error of the other two. */
   public static final String PERMANENT_ERROR = "invalid address";
+
+  /** The topic that {@link #publishPoisonMessage} creates. */
+  public static final String ORDERS_TOPIC = "checkouts";
 
   private static final int DISK_FULL = 507;
   private static final int VALUE_BYTES = 256 * 1024;
@@ -127,5 +132,36 @@ public final class Incidents {
   public static Api.Reply publish(Api api, String topic, String value)
       throws IOException, InterruptedException {
     return api.post("/events", Api.object().put("topic", topic).put("value", value));
+  }
+
+  /**
+   * Creates {@link #ORDERS_TOPIC} with three partitions of four events. The one at offset 2 of
+   * partition 1 is a poison message for {@link #processOrder}.
+   *
+   * @return the values of the other events
+   */
+  public static Set<String> publishPoisonMessage(Api api) throws IOException, InterruptedException {
+    api.post("/topic", Api.object().put("name", ORDERS_TOPIC).put("partitions", 3)).expect(201);
+    Set<String> valid = new HashSet<>();
+    for (int partition = 0; partition < 3; partition++) {
+      for (int offset = 0; offset < 4; offset++) {
+        var event = Api.object().put("topic", ORDERS_TOPIC).put("partition", partition);
+        if (partition == 1 && offset == 2) {
+          event.put("value", "twelve");
+        } else {
+          event.put("value", 10 * partition + offset);
+          valid.add(event.required("value").toString());
+        }
+        api.post("/events", event).expect(201);
+      }
+    }
+    return valid;
+  }
+
+  /** Processes the value of an event of {@link #ORDERS_TOPIC}, and throws on the poison message. */
+  public static void processOrder(String value) {
+    if (!value.matches("\\d+")) {
+      throw new IllegalArgumentException("the amount is not a number: " + value);
+    }
   }
 }
