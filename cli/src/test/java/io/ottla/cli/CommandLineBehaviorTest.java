@@ -113,13 +113,18 @@ class CommandLineBehaviorTest {
   @Test
   void urlOptionOverridesEnvironmentVariable() throws IOException {
     try (Shell other = new Shell()) {
-      other.server.stub("GET /topic", 200, "{\"topics\":[]}");
+      stubNoTopics(other);
 
       Result result = shell.run("topic", "list", "--url", other.server.url().toString());
 
       assertThat(result.exitCode()).isZero();
       assertThat(shell.server.received()).isEmpty();
     }
+  }
+
+  private static void stubNoTopics(Shell target) {
+    target.server.stub("GET /topic", 200, "{\"topics\":[]}");
+    target.server.stub("GET /topic?view=summary", 200, "{\"topics\":[]}");
   }
 
   /** Runs a command whose writes to stdout fail with the given OS error message. */
@@ -141,7 +146,7 @@ class CommandLineBehaviorTest {
 
   @Test
   void exitsQuietlyOnBrokenPipe() {
-    shell.server.stub("GET /topic", 200, "{\"topics\":[]}");
+    stubNoTopics(shell);
 
     for (String[] command : new String[][] {{"topic", "list"}, {"--help"}, {"completion"}}) {
       assertThat(runWithFailingStdout("Broken pipe", command)).isEqualTo(new Result(0, "", ""));
@@ -150,7 +155,7 @@ class CommandLineBehaviorTest {
 
   @Test
   void stdoutWriteFailureExitsWith1() {
-    shell.server.stub("GET /topic", 200, "{\"topics\":[]}");
+    stubNoTopics(shell);
     String diskFull = "No space left on device";
 
     for (String[] command : new String[][] {{"topic", "list"}, {"--help"}, {"completion"}}) {

@@ -53,8 +53,8 @@ class QueueCommandsTest {
   void listFollowsTheNextCursor() {
     String page =
         "{\"groups\":[{\"group\":\"%s\",\"cluster\":\"c\",\"state\":\"empty\",\"generation\":1,\"active_members\":0}],\"next_cursor\":%s}";
-    shell.server.stub("GET /group", 200, page.formatted("first", "\"c\""));
-    shell.server.stub("GET /group?cursor=c", 200, page.formatted("second", "null"));
+    shell.server.stub("GET /group?view=summary", 200, page.formatted("first", "\"c\""));
+    shell.server.stub("GET /group?view=summary&cursor=c", 200, page.formatted("second", "null"));
 
     assertThat(shell.run("group", "list").out()).contains("first", "second");
   }

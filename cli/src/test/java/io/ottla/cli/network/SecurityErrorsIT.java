@@ -167,7 +167,8 @@ class SecurityErrorsIT {
     }
     String statusCommand = "./ottla status --url ";
     assertOutputContains(
-        statusCommand + "http://" + address + ":8081", "\nINSECURE: without authentication");
+        statusCommand + "http://" + address + ":8081",
+        "\nwarning: INSECURE: without authentication");
     assertOutputContains(
         statusCommand + "https://" + address + ":8081", "does not use TLS; use http://");
   }

@@ -275,7 +275,7 @@ class OttlaAdminTest {
   @Test
   void listsDescribesAndDeletesGroups() {
     server.stub(
-        "GET /group",
+        "GET /group?view=summary",
         200,
         "{\"groups\":[{\"group\":\"g1\",\"cluster\":\"c1\",\"state\":\"stable\","
             + "\"generation\":4,\"active_members\":1}]}");
