@@ -150,7 +150,7 @@ test('the pages', async (suite) => {
 
     writeFileSync('charge.sh', 'true');
     const listed = await run(t, ['sh', '-e', extract('redrive.sh', server)], env);
-    assert.match(listed, / o-1 .* dead +3 .* exit code 1\n.* o-65 .* dead +1 .* exit code 65\n/);
+    assert.match(listed, / 1 +exit code 1\n +1 +exit code 65\n/);
     await until(async () => (await accepted('billing')) === 3);
   });
 
