@@ -2512,7 +2512,7 @@ paths:
                           type: array
                           items: {type: string}
                         lag:
-                          x-stability: internal
+                          x-stability: experimental
                           description: 'With `view=summary`: the number of events past the committed offsets; `null` if unknown'
                           type: [integer, 'null']
                           format: int64
@@ -5825,7 +5825,7 @@ components:
     View:
       name: view
       in: query
-      x-stability: internal
+      x-stability: experimental
       description: '`summary` returns totals instead of details, which is faster with thousands of entries'
       schema: {type: string, enum: [summary]}
     ClusterName:
@@ -7093,7 +7093,7 @@ components:
         partition_details: {type: array, items: {$ref: '#/components/schemas/Partition'}}
 
     TopicSummary:
-      x-stability: internal
+      x-stability: experimental
       type: object
       required:
         - name
