@@ -45,7 +45,7 @@ final class DeliveryCursor {
   private long nextOffset;
   private Position taken;
 
-  /** The number of gaps, of which all are below {@link #gapsEnd}. */
+  /** A lower bound on the gaps below {@link #gapsEnd}. A higher number would hide jobs. */
   private long gaps;
 
   private long gapsEnd;
@@ -354,11 +354,14 @@ final class DeliveryCursor {
     return count;
   }
 
-  /** Moves past the events below an offset, and returns how many were untaken, without gaps. */
+  /** Notes that a number of unfinished offsets were removed, of which any may have been a gap. */
+  void forgetGaps(long count) {
+    gaps = Math.max(0, gaps - count);
+  }
+
+  /** Moves past the events below an offset, and returns how many of them were untaken. */
   long removeBelow(DueIndex index, long offset) {
-    long passedGaps = countGapsBelow(index, offset);
-    long count = countBelow(index, offset) - passedGaps;
-    gaps -= passedGaps;
+    long count = countBelow(index, offset);
     skippedFrom = Math.max(skippedFrom, offset);
     nextOffset = Math.max(nextOffset, offset);
     excluded.remove(0, offset);

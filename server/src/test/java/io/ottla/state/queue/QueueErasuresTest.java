@@ -108,4 +108,20 @@ class QueueErasuresTest {
         .as("9,999 jobs and a dead letter")
         .isEqualTo(10_000);
   }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void logStartAmongErasedOffsetsHidesNoJob(boolean isLeased) {
+    JobFixture queue = queueWith(150, ScanRules.NONE, 1 << 20);
+    queue.table.erasures().onStart(queue.key, _ -> 100, 150); // The first 100 offsets are erased.
+    if (isLeased) {
+      queue.take(100);
+    }
+
+    queue.trim(100);
+
+    assertThat(queue.query(QueueView::counts).ready()).isEqualTo(50);
+    JobCount jobs = queue.query(view -> view.countJobsBelow(150));
+    assertThat(jobs).isEqualTo(new JobCount(50, 0));
+  }
 }
