@@ -41,6 +41,12 @@ public final class QueueReader {
   /** Lets a take pass a long backlog before the start of it is due again. */
   private static final long BUCKET_RETRY_MS_PER_EVENT = 20;
 
+  /**
+   * How often one take may split its leased ranges at offsets without a job. The limit on leases
+   * has admitted only the unsplit ranges, and revokes leases if it is exceeded by much.
+   */
+  private static final int MAX_LEASE_SPLITS = 8;
+
   private final RecentBatches batchCache = new RecentBatches();
   private final TopicTraffic traffic;
 
@@ -137,6 +143,9 @@ public final class QueueReader {
     /** Whether an event of an ordered queue was deferred, so that later ones must wait. */
     boolean isBlocked;
 
+    /** See {@link #MAX_LEASE_SPLITS}. */
+    int leaseSplits;
+
     /** See {@link AckAndTakeResult#expedited}. */
     List<DeliveryRange> expedited = List.of();
 
@@ -152,7 +161,10 @@ public final class QueueReader {
 
     void read(QueuePartition partition, DeliveryRange range) {
       long offset = range.first();
-      while (offset < range.end() && stopReason == null && !isBlocked) {
+      while (offset < range.end()
+          && stopReason == null
+          && !isBlocked
+          && leaseSplits < MAX_LEASE_SPLITS) {
         try {
           offset = readBatch(partition, range, offset);
           if (collector.awaitMemory()) {
@@ -294,6 +306,7 @@ public final class QueueReader {
       try {
         StoredRecord record = collector.decodeAndAdd(stored);
         if (record != null) {
+          leaseSplits += isAfterGap(range, stored.offset()) ? 1 : 0;
           return events.add(new QueueEvent(partition, record, range));
         }
         stopReason = RecordCollector.memoryExhaustedError();
@@ -301,6 +314,12 @@ public final class QueueReader {
         stopReason = e.error();
       }
       return false;
+    }
+
+    private boolean isAfterGap(DeliveryRange range, long offset) {
+      return !events.isEmpty()
+          && events.getLast().range().equals(range)
+          && events.getLast().offset() + 1 < offset;
     }
 
     private boolean deferIfNotDue(

@@ -176,6 +176,34 @@ class KeyErasureTest {
     }
   }
 
+  @Test
+  @Tag("merge")
+  void workerKeepsTheLeaseOfJobsThatAlternateWithErasedOffsets() throws IOException {
+    BrokerSettings settings =
+        BrokerSettings.production().withMemory(MemoryBudget.ofHeap(133 << 20));
+    try (var server = EmbeddedDeployment.open(data, settings)) {
+      var topic = new ErasableTopic(server.api());
+      topic.send("POST", "/cluster", "{'name':'c','num_brokers':3}").ok(201);
+      KeyedTopic.create(server.api(), "t", "'partitions':1")
+          .publish(0, 1000, value -> value % 2 == 0 ? "'key':'bob'" : "'key':'ann'");
+      topic.awaitErasure(topic.startErasure());
+      topic.send("POST", "/queue", "{'name':'q','topics':['t'],'from':'earliest'}").ok(201);
+
+      List<JsonNode> jobs = new ArrayList<>();
+      while (jobs.size() < 500) {
+        JsonNode taken =
+            topic.send("POST", "/queue/q/take", "{'max_events':1000,'wait_ms':50000}").ok(200);
+        taken.required("events").forEach(jobs::add);
+        String accept = "{'accept':'%s'}".formatted(taken.required("lease").asString());
+        assertThat(topic.send("POST", "/queue/q/ack", accept).ok(200).required("lost")).isEmpty();
+      }
+
+      assertThat(KeyedTopic.valuesOf(jobs)).hasSize(500).doesNotHaveDuplicates();
+      assertThat(topic.get("/queue/q").required("accepted").asLong()).isEqualTo(500);
+      assertCounts(topic, "q", 0, 0);
+    }
+  }
+
   private static void assertCounts(ErasableTopic topic, String queue, long ready, long cancelled) {
     JsonNode counts = topic.get("/queue/" + queue);
     assertThat(
