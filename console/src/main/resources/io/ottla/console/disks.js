@@ -11,7 +11,7 @@ import { link } from './route.js';
 import { clusterColumn, Rows } from './table.js';
 import { Loaded, Notice, PropertyCard, Section, Stats, View } from './ui.js';
 
-/** Returns the command that deletes all events of a topic. If that would remove unfinished jobs, the server first refuses it. */
+/** Returns the command that deletes all events of a topic. If that would remove unfinished jobs, the server first rejects it. */
 export function deleteEventsCommand(cluster, name) {
   return {
     title: `Delete the events of ${name}`,
