@@ -105,7 +105,7 @@ function App() {
     h(
       'header',
       { class: 'top' },
-      h('a', { class: 'logo', href: link([]) }, h(Icon, { name: 'logo' }), 'Ottla'),
+      h('a', { class: 'logo', href: link([]) }, h('img', { src: urlOf('/console/logo.svg'), alt: '' }), 'Ottla'),
       h(
         'nav',
         { 'aria-label': 'Main navigation' },

@@ -62,7 +62,6 @@ export function Section({ title, actions, children }) {
 }
 
 const ICONS = {
-  logo: 'M5 7h14M5 12h14M5 17h7M18 17h.5',
   overview: 'M3 13h4l3-8 4 14 3-6h4',
   cluster: 'M9 3h6v5H9zM3 16h6v5H3zM15 16h6v5h-6zM12 8v4M6 16v-4h12v4',
   schemas: 'M9 4H7v6l-3 2 3 2v6h2M15 4h2v6l3 2-3 2v6h-2',

@@ -51,6 +51,9 @@ Scalar.createApiReference('#app', {
   defaultHttpClient: { targetKey: 'shell', clientKey: 'curl' },
   documentDownloadType: 'none',
   orderSchemaPropertiesBy: 'preserve',
+  // As in the console, the colours are those of theme.css, and follow the system's setting.
+  theme: 'none',
+  hideDarkModeToggle: true,
   // These features use Scalar's own servers.
   withDefaultFonts: false,
   telemetry: false,

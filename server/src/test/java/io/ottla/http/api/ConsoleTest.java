@@ -63,7 +63,8 @@ class ConsoleTest {
       }
     }
 
-    assertThat(loaded).containsExactlyInAnyOrder("index.html", "bundle.js", "bundle.css");
+    assertThat(loaded)
+        .containsExactlyInAnyOrder("index.html", "bundle.js", "bundle.css", "logo.svg");
   }
 
   private static Set<String> referencedAssets(String text) {
@@ -114,7 +115,7 @@ class ConsoleTest {
   void apiReferenceLoadsItsScriptsFromThisServerAndMayContactNoOther() throws Exception {
     HttpResponse<byte[]> page = get("/docs");
     List<String> scripts =
-        Pattern.compile("src=\"([^\"]+)\"")
+        Pattern.compile("<script src=\"([^\"]+)\"")
             .matcher(new String(page.body(), StandardCharsets.UTF_8))
             .results()
             .map(match -> match.group(1))

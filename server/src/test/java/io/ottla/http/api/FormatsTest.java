@@ -250,7 +250,7 @@ class FormatsTest {
     assertThat(text.contentType()).startsWith("text/plain");
     assertThat(text.text()).contains("Ottla", "Clusters: c1.", "/health/ready").endsWith("\n");
     assertThat(icon.status()).isEqualTo(200);
-    assertThat(icon.contentType()).isEqualTo("image/png");
+    assertThat(icon.contentType()).isEqualTo("image/svg+xml");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.ottla.http.handler.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,6 +23,7 @@ import java.util.regex.Pattern;
 final class Bundle {
   private static final List<String> LIBRARIES =
       List.of("preact.umd.js", "hooks.umd.js", "uPlot.iife.min.js");
+  private static final List<String> STYLE_SHEETS = List.of("uPlot.min.css", "theme.css", "app.css");
   private static final Pattern IMPORT =
       Pattern.compile("import (\\{ \\w+(?:, \\w+)* }) from '\\./([\\w.-]+)';");
   private static final Pattern EXPORT =
@@ -47,8 +49,8 @@ final class Bundle {
     Map<String, byte[]> files = new HashMap<>(sources);
     files.keySet().removeIf(name -> name.endsWith(".js") || name.endsWith(".css"));
     files.put("bundle.js", bundle.buildScript().getBytes(UTF_8));
-    files.put(
-        "bundle.css", (bundle.source("uPlot.min.css") + bundle.source("app.css")).getBytes(UTF_8));
+    String styles = STYLE_SHEETS.stream().map(bundle::source).collect(joining());
+    files.put("bundle.css", styles.getBytes(UTF_8));
     return files;
   }
 

@@ -43,7 +43,8 @@ public final class PageRoutes {
   private static final String FOOTER =
       "Read with GET /events?topic=NAME&partition=0 and publish with POST /events. See /docs.";
 
-  private static final StaticBody ICON = new StaticBody(ContentTypes.PNG, readResource("icon.png"));
+  private static final StaticBody ICON =
+      new StaticBody(ContentTypes.SVG, readResource("/io/ottla/console/logo.svg"));
 
   /** Loads the OpenAPI specification and converts it to JSON lazily, on first use. */
   private static final class OpenApiHolder {
@@ -59,11 +60,15 @@ public final class PageRoutes {
 
   /** Restricts the reference to this server. Its renderer inserts style elements. */
   private static final String REFERENCE_POLICY =
-      "default-src 'none'; script-src 'self'; style-src 'unsafe-inline'; img-src 'self' data:;"
-          + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+      "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline';"
+          + " img-src 'self' data:; connect-src 'self'; base-uri 'none';"
+          + " form-action 'none'; frame-ancestors 'none'";
 
   private static final PageFile REFERENCE_PAGE = referenceFile("index.html");
   private static final PageFile REFERENCE_SCRIPT = referenceFile("reference.js");
+  private static final PageFile REFERENCE_STYLES = referenceFile("reference.css");
+  private static final PageFile THEME =
+      PageFile.of("theme.css", readResource("/io/ottla/console/theme.css"));
 
   /** Loads and compresses the renderer on first use, because it has several megabytes. */
   private static final class RendererHolder {
@@ -135,11 +140,13 @@ public final class PageRoutes {
     return REFERENCE_PAGE.replyTo(request.headers(), REFERENCE_POLICY);
   }
 
-  /** {@code GET /docs/{file}}: returns a script of the reference, or the specification as JSON. */
+  /** {@code GET /docs/{file}}: returns a file of the reference, or the specification as JSON. */
   private Reply docsFile(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     return switch (request.pathParameter(0)) {
       case "openapi.json" -> OpenApiHolder.JSON.replyTo(request.headers());
+      case "theme.css" -> THEME.replyTo(request.headers(), REFERENCE_POLICY);
+      case "reference.css" -> REFERENCE_STYLES.replyTo(request.headers(), REFERENCE_POLICY);
       case "reference.js" -> REFERENCE_SCRIPT.replyTo(request.headers(), REFERENCE_POLICY);
       case "scalar.js" -> RendererHolder.SCRIPT.replyTo(request.headers(), REFERENCE_POLICY);
       default ->

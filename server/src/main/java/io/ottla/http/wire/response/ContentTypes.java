@@ -6,7 +6,6 @@ public final class ContentTypes {
   static final String NDJSON = "application/x-ndjson";
   static final String EVENT_STREAM = "text/event-stream";
   static final String PROBLEM = "application/problem+json";
-  public static final String PNG = "image/png";
 
   /** The media type of the OpenAPI specification (RFC 9512). */
   public static final String YAML = "application/yaml";

@@ -1503,18 +1503,27 @@ paths:
       x-stability: stable
       summary: Publish events
       description: |
-        `201` means that a majority of the replicas has fsynced the events. `Content-Type` selects the body format:
+        Appends events to a topic. Send a JSON object with these fields:
 
-        - `application/json`: an object with `topic` and either the fields of one event or a list of `events`. The body may also be an array
-          of events, with `topic` in the query. An array is committed in chunks, and the response has `partitions`. `text/plain`,
-          the default of `fetch`, is treated as JSON.
+        - `topic`: the name of the topic.
+        - `key` (optional): events with the same key go to the same partition, and stay in order.
+        - `value`: any JSON value.
+
+        For a batch, send `topic` and a list of `events`, each with its own `key` and `value`. `201` means that a majority of the replicas
+        has fsynced the events.
+
+        **Other formats.** `Content-Type` selects the format of the body:
+
+        - `application/json`: the object above, or an array of events with `topic` in the query. An array is committed in chunks, and the
+          response has `partitions`. `text/plain`, the default of `fetch`, is treated as JSON.
         - `application/x-ndjson`: any number of events, one per line. They are committed as they arrive. `topic` is in the query.
         - `application/octet-stream`: the value of one event. `topic`, `key`, `partition` and `timestamp` are in the query. Request headers
           `Ottla-Header-<Name>` become event headers. HTTP/2 sends their names in lower case.
         - CloudEvents 1.0: `application/cloudevents+json`, `application/cloudevents-batch+json`, or any type with a `ce-specversion` header.
           `topic` is in the query. The data becomes the value, and the attributes become `ce_` headers.
 
-        If only some partitions commit their events of a list, the response is the error of a failed one. It also has `committed: false`,
+        **Errors and retries.** If only some partitions commit their events of a list,
+        the response is the error of a failed one. It also has `committed: false`,
         and the result of each event in `events`, or of each partition in `partitions`.
 
         Every error response includes `may_be_appended`: `false` if this request appends nothing, and `true` if events may have been
@@ -5476,21 +5485,22 @@ paths:
       operationId: getDocsFile
       tags: [Operating]
       x-stability: internal
-      summary: Get this document as JSON, or a script of the API reference
+      summary: Get this document as JSON, or a file of the API reference
       parameters:
         - name: file
           in: path
           required: true
-          schema: {type: string, enum: [openapi.json, reference.js, scalar.js]}
+          schema: {type: string, enum: [openapi.json, reference.css, reference.js, scalar.js, theme.css]}
           example: openapi.json
       responses:
         '200':
           description: The file
           content:
             application/json: {schema: {type: object, additionalProperties: true}}
+            text/css: {schema: {type: string}}
             text/javascript: {schema: {type: string}}
         '304':
-          description: 'Not modified: `If-None-Match` matches the current version of a script'
+          description: 'Not modified: `If-None-Match` matches the current version of a script or style sheet'
         '404':
           description: '`route_not_found`: no such file'
           content:
@@ -5649,7 +5659,7 @@ paths:
         '200':
           description: The icon
           content:
-            image/png: {schema: {type: string, format: binary}}
+            image/svg+xml: {schema: {type: string}}
         default: {$ref: '#/components/responses/GenericError'}
 
 components:
