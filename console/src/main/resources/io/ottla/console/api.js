@@ -33,6 +33,11 @@ export function isSignedIn() {
   return token !== '';
 }
 
+/** Returns the token, or an empty string if none is set. */
+export function currentToken() {
+  return token;
+}
+
 /** Sets the listener that is called on every 401 response. */
 export function onUnauthorized(listener) {
   unauthorizedListener = listener;

@@ -3,6 +3,7 @@
 import { Access } from './access.js';
 import { isSignedIn, onUnauthorized, signIn, urlOf } from './api.js';
 import { Backups } from './backups.js';
+import { Consumers, Producers } from './clients.js';
 import { Cluster, Clusters } from './cluster.js';
 import { Disks } from './disks.js';
 import { Group } from './group.js';
@@ -47,6 +48,10 @@ function viewOf([section = '', ...names]) {
       return h(Topics, { key });
     case 'topic':
       return h(Topic, { key, cluster: names[0], name: names[1], tab: names[2] });
+    case 'producers':
+      return h(Producers, { key });
+    case 'consumers':
+      return h(Consumers, { key });
     case 'groups':
       return h(Groups, { key });
     case 'group':
@@ -146,7 +151,7 @@ function ErrorBoundary({ children }) {
 
 /** Returns whether a route belongs to a navigation section, such as `topic` to `topics`. */
 function isInSection([first = ''], section) {
-  const parent = { incoming: 'webhooks', disks: 'cluster' }[first] ?? `${first}s`;
+  const parent = { incoming: 'webhooks', disks: 'cluster', consumers: 'groups', producers: 'topics' }[first] ?? `${first}s`;
   return first === section || parent === section;
 }
 

@@ -2,9 +2,9 @@
 
 import { get, MAX_LIMIT, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
-import { eventRef, fetchEvent, isTombstone, Value } from './event.js';
+import { eventRef, fetchEvent, isTombstone, jobRef, Value } from './event.js';
 import { number, parseTime, pluralize, time, timeToSecond, timeZoneHint } from './format.js';
-import { JobLink, jobName, jobRef } from './job.js';
+import { JobLink, jobName } from './job.js';
 import { NO_POLLING, useLive } from './live.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { canManageQueue } from './permissions.js';

@@ -1,6 +1,7 @@
 /** The event details dialog. */
 
-import { isSignedIn, urlOf } from './api.js';
+import { getAll } from './api.js';
+import { curl } from './curl.js';
 import { bytes, fromBase64, time, truncate } from './format.js';
 import { parseTree, prettyPrint } from './json.js';
 import { NO_POLLING, useLive } from './live.js';
@@ -80,6 +81,7 @@ function Details({ event, cluster, topic }) {
   const [isSkipping, setSkipping] = useState(false);
   const due = headersOf(event).filter(({ name }) => name === 'ottla-due').at(-1)?.value ?? '';
   const keyLink = link(['topic', cluster, topic], { key_of: eventRef(event) });
+  const queues = useLive((signal) => getAll('/queue', 'queues', { cluster, topic, webhooks: false }, signal), [], NO_POLLING).value?.queues;
   const republish = () => {
     draft = event;
     navigate(['topic', cluster, topic, 'produce']);
@@ -91,6 +93,7 @@ function Details({ event, cluster, topic }) {
         ['UID', event.uid],
         /^\d{1,15}$/.test(due) && ['Due', time(Number(due))],
         ['Key', [h(Key, { event }), keyText(event) && [' ', h('a', { href: keyLink }, 'All events of this key')]]],
+        queues?.length > 0 && ['Job in queue', h(JobLinks, { queues, event })],
         ...headersOf(event).map((header) => [
           `Header ${header.name}`,
           header.value === null ? h('i', null, 'none') : h('code', { dir: 'auto' }, header.value ?? `bytes ${header.value_base64}`),
@@ -113,6 +116,17 @@ function Details({ event, cluster, topic }) {
     ),
     isSkipping && h(Section, { title: 'Skip this event for a group' }, h(Skip, { cluster, topic, event })),
   ];
+}
+
+/** Returns the reference to a job that is used in URLs: `topic/partition/offset`. */
+export function jobRef({ topic, partition, offset }) {
+  return `${topic}/${partition}/${offset}`;
+}
+
+/** Links to the event's job in each queue. This also finds a finished job, which no list of a queue has. */
+function JobLinks({ queues, event }) {
+  const linkTo = ({ cluster, name }) => h('a', { key: name, href: link(['queue', cluster, name], { job: jobRef(event) }) }, name);
+  return h('div', { class: 'inline' }, queues.map(linkTo));
 }
 
 /** Shows the value as a JSON tree, text or a hex dump. */
@@ -201,7 +215,5 @@ function curlFor(event, cluster, topic) {
   if (event.value !== undefined) {
     fields.push(`"value":${event.value}`);
   }
-  const quoted = (text) => `'${text.replaceAll("'", `'\\''`)}'`;
-  const token = isSignedIn() ? ' -H "Authorization: Bearer $OTTLA_TOKEN"' : '';
-  return `curl -X POST ${quoted(urlOf('/events'))}${token} -d ${quoted(`{${fields.join(',')}}`)}`;
+  return curl('/events', `{${fields.join(',')}}`);
 }

@@ -29,7 +29,7 @@ export function Features() {
       h(PropertyCard, {
         items: [
           ['Ottla', versions(nodes)],
-          ['Feature level', `${level}`],
+          available_level > 1 && ['Feature level', `${level}`], // it means nothing while there is only one
         ],
       }),
     ),

@@ -97,7 +97,9 @@ const DETAILS = [
 /** The view of all groups. */
 export function Groups() {
   const { cluster = '' } = useRoute().query;
-  return h(View, { title: cluster ? `Groups of ${cluster}` : 'Groups' }, h(Problems, { cluster, type: 'group' }), h(GroupList, { cluster }));
+  const actions = h('a', { href: link(['consumers']) }, 'All consumers');
+  const title = cluster ? `Groups of ${cluster}` : 'Groups';
+  return h(View, { title, actions }, h(Problems, { cluster, type: 'group' }), h(GroupList, { cluster }));
 }
 
 /** Lists the groups of one or all clusters. With `topic`, lists only the groups that consume it, with their lag in that topic. */

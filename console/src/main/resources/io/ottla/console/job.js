@@ -2,7 +2,7 @@
 
 import { getEvents, MAX_LIMIT, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
-import { eventRef, isTombstone, Key, Value } from './event.js';
+import { eventRef, isTombstone, jobRef, Key, Value } from './event.js';
 import { number, parseTime, pluralize, timeToSecond, timeZoneHint } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
@@ -27,11 +27,6 @@ export const JOB_STATES = [
   { name: 'cancelled', text: 'Cancelled', tone: 'idle' },
   { name: 'finished', text: 'Finished', tone: 'idle' },
 ];
-
-/** Returns the reference to a job that is used in URLs: `topic/partition/offset`. */
-export function jobRef({ topic, partition, offset }) {
-  return `${topic}/${partition}/${offset}`;
-}
 
 /** Returns the id that a job or an attempt's event was published with, or else its position. */
 export function jobName(job) {

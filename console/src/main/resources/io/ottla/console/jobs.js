@@ -2,9 +2,9 @@
 
 import { useCommands } from './commands.js';
 import { preview } from './event-list.js';
-import { keyText } from './event.js';
+import { jobRef, keyText } from './event.js';
 import { Conditions, hasConditions, selectionButtons, selectorOf } from './job-selection.js';
-import { fetchJobs, jobButtons, JobLink, jobRef, UnreadableJobs } from './job.js';
+import { fetchJobs, jobButtons, JobLink, UnreadableJobs } from './job.js';
 import { PAGE_SIZE, PagedTable, SearchForm } from './pagination.js';
 import { h, useState } from './preact.js';
 import { updateQuery, useRoute } from './route.js';

@@ -4,6 +4,7 @@ import { get, getAll, pathOf, sendJson } from './api.js';
 import { ClusterCards, Durability } from './cluster.js';
 import { DiskSummary } from './disks.js';
 import { Features } from './features.js';
+import { FirstEvent, needsFirstEvent } from './first-event.js';
 import { bytes, number, pluralize, rate } from './format.js';
 import { byUrgency, GROUP_COLUMNS } from './groups.js';
 import { useAction, useLive } from './live.js';
@@ -45,6 +46,7 @@ export function Overview() {
     hasSeveralNodes && h(QuorumStatus, { nodes: deployment.value.nodes, onRecovered: deployment.reload }),
     h(Loaded, { live }, ({ clusters }) => [
       clusters.map((cluster) => h(Durability, { key: cluster.name, cluster })),
+      topics.value && needsFirstEvent(topics.value) && h(FirstEvent, { clusters, topics: topics.value }),
       clusters.length > 0 &&
         h(Loaded, { live: topics }, (all) =>
           h(Activity, { clusters, topics: withQueueLag(all, queueHealth.value), groups, ...queueHealth.value }),
@@ -61,7 +63,7 @@ export function Overview() {
 
 function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0, backlog: 0 } }) {
   if (topics.length === 0) {
-    return h('p', { class: 'empty' }, 'No topics yet. Create one, and publish the first event.');
+    return !needsFirstEvent(topics) && h('p', { class: 'empty' }, 'No topics yet.');
   }
   const sum = (rows, field) => rows?.reduce((total, row) => total + row[field], 0);
   const busiest = [...topics].sort((one, other) => other.published_per_second - one.published_per_second || other.events - one.events);

@@ -2,10 +2,10 @@
 
 import { get, pathOf, sendJson } from './api.js';
 import { useCommands } from './commands.js';
-import { keyText } from './event.js';
+import { jobRef, keyText } from './event.js';
 import { age, msSince, number, pluralize } from './format.js';
 import { DeadLettersByError } from './job-selection.js';
-import { JobDialog, JobLink, jobRef, JOB_STATES } from './job.js';
+import { JobDialog, JobLink, JOB_STATES } from './job.js';
 import { Jobs } from './jobs.js';
 import { useLive } from './live.js';
 import { canManageQueue } from './permissions.js';
@@ -111,7 +111,8 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
     ' ',
     h(Badge, { tone: queue[name] > 0 ? tone : 'idle', text: number(queue[name]) }),
   ];
-  const tabs = [...firstTabs, ...states.map((each) => [each.name, titleOf(each)]), ['settings', 'Settings']];
+  const lastTabs = [...(queue.webhook ? [] : [['finished', 'Finished']]), ['settings', 'Settings']];
+  const tabs = [...firstTabs, ...states.map((each) => [each.name, titleOf(each)]), ...lastTabs];
   return [
     queue.blocked_by.length > 0 && h(BlockingEvents, { queue }),
     h(Tabs, { label: 'Jobs and settings', base: [resourceOf(queue), queue.cluster, queue.name], tabs, current: tab }),
@@ -123,10 +124,22 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
       tab === 'dead' && queue.dead > 0 && h(DeadLettersByError, { queue }),
       state && h(Jobs, { key: tab, queue, state, onChange }),
       tab === 'retrying' && queue.recent_failures.length > 0 && h(RecentFailures, { queue }),
+      tab === 'finished' && h(FinishedJobs, { queue }),
       tab === 'settings' && h(QueueSettings, { queue, onChange }),
     ),
     (query.job || query.id) && h(JobDialog, { key: `${query.job} ${query.id}`, queue, reference: query.job, id: query.id, onChange }),
   ];
+}
+
+/** The server keeps no list of finished jobs, so this leads to their events. */
+function FinishedJobs({ queue }) {
+  const linkTo = (topic) => h('li', { key: topic }, h('a', { href: link(['topic', queue.cluster, topic]) }, `Events of ${topic}`));
+  return h(
+    'div',
+    { class: 'empty' },
+    'A finished job remains in its topic as an event. Open the event, and choose this queue to see the history of the job.',
+    h('ul', { class: 'plain' }, queue.topics.map(linkTo)),
+  );
 }
 
 const jobColumn = (name) => ({ name, show: (job) => h(JobLink, { job }) });

@@ -50,7 +50,10 @@ export function Topics() {
     View,
     {
       title: cluster ? `Topics of ${cluster}` : 'Topics',
-      actions: canOperate() && h('button', { type: 'button', class: 'main', onClick: () => setCreating(true) }, 'Create a topic'),
+      actions: [
+        h('a', { href: link(['producers']) }, 'All producers'),
+        canOperate() && h('button', { type: 'button', class: 'main', onClick: () => setCreating(true) }, 'Create a topic'),
+      ],
     },
     h(Loaded, { live }, ({ topics }) => {
       const shown = withQueueLag(topics, queueHealth.value).filter((topic) => !topic.internal || query.internal === 'true');

@@ -297,12 +297,30 @@ export function PropertyCard({ items }) {
 }
 
 /** A button that copies text to the clipboard and shows a brief confirmation. */
-export function CopyButton({ text, children }) {
+export function CopyButton({ text, children, ...rest }) {
   const [isCopied, setCopied] = useState(false);
-  const copy = async () => {
-    await navigator.clipboard.writeText(typeof text === 'function' ? text() : text);
+  const copy = async (event) => {
+    await copyText(typeof text === 'function' ? text() : text, event.currentTarget);
     setCopied(true);
     setTimeout(() => setCopied(false), 1500);
   };
-  return h('button', { type: 'button', onClick: copy }, isCopied ? 'Copied' : children);
+  return h('button', { type: 'button', onClick: copy, ...rest }, isCopied ? 'Copied' : children);
+}
+
+/** Browsers have `navigator.clipboard` only with HTTPS or on localhost. Elsewhere, they copy only a selection. */
+async function copyText(text, button) {
+  if (navigator.clipboard) {
+    return navigator.clipboard.writeText(text);
+  }
+  const input = document.createElement('textarea');
+  input.className = 'visually-hidden';
+  input.value = text;
+  button.after(input); // outside an open dialog, it could not be selected
+  input.select();
+  const isCopied = document.execCommand('copy');
+  input.remove();
+  button.focus();
+  if (!isCopied) {
+    throw new Error('The browser refused to copy the text.');
+  }
 }

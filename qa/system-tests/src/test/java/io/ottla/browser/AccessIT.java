@@ -4,6 +4,7 @@ import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertTha
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
@@ -13,6 +14,8 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -148,6 +151,29 @@ class AccessIT {
     console.field("Topics").fill("outbox");
     console.click("Create");
     assertThat(console.button("Send a test")).isVisible();
+  }
+
+  @Test
+  void copiedCommandsForFirstEventUseTheTokenWithoutShowingIt() throws Exception {
+    console.open("access");
+    // Other tests have created topics.
+    console
+        .page()
+        .route(
+            "**/topic?*",
+            route -> route.fulfill(new Route.FulfillOptions().setBody("{\"topics\":[]}")));
+    console.link("Overview").click();
+    String script =
+        Stream.of("Set your token", "Create a topic", "Publish an event", "Read it")
+            .map(console::copyCommand)
+            .collect(Collectors.joining("\n"));
+    String html = console.page().content();
+    console.checkAppearance("first-screen-with-token");
+    console.page().unroute("**/topic?*");
+
+    assertThat(console.runInShell(script).lines().toList().getLast())
+        .contains("\"value\":{\"text\":\"Hello\"}");
+    assertThat(html).doesNotContain(adminToken);
   }
 
   @Test

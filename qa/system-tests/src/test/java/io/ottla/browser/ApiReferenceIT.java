@@ -79,6 +79,18 @@ class ApiReferenceIT {
   }
 
   @Test
+  void sharesItsColorsAndTypefaceWithTheConsoleAndLinksToIt() {
+    String style =
+        "heading => `${getComputedStyle(heading).color} ${getComputedStyle(heading).fontFamily}`";
+    Object inReference = page.locator("h1").first().evaluate(style);
+
+    console.link("Console").click();
+
+    assertThat(page.locator("h1")).hasText("Overview");
+    assertThat(page.locator("h1").evaluate(style)).isEqualTo(inReference);
+  }
+
+  @Test
   void searchLeadsToAnOperation() {
     page.locator("button:has-text('Open Search'):visible").click();
     console.dialog().locator("input").fill("redrive");

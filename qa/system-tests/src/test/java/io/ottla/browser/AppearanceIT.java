@@ -55,6 +55,7 @@ class AppearanceIT {
               Map.entry("queues", "mappers"),
               Map.entry("queue/c1/mappers/ready", "Page 1"),
               Map.entry("queue/c1/mappers/dead", "1 of 40"),
+              Map.entry("queue/c1/mappers/finished", "Events of quakes"),
               Map.entry("queue/c1/mappers/settings", "Delete this queue"),
               Map.entry("queue/c1/by-network/blocked", "Clear key"),
               Map.entry("webhooks", "Outgoing"),
@@ -66,8 +67,8 @@ class AppearanceIT {
               Map.entry("schema/c1/quakes-value", "Delete this subject"),
               Map.entry("topic/c1/quakes/schema", "No rejected values."),
               Map.entry("access", "Authentication is off."),
-              Map.entry("access/consumers", "readers"),
-              Map.entry("access/producers", "web-1"),
+              Map.entry("consumers", "readers"),
+              Map.entry("producers", "web-1"),
               Map.entry("access/audit", "cluster.create"),
               Map.entry("nowhere", "This page does not exist.")));
 

@@ -1,6 +1,7 @@
 package io.ottla.browser;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import java.io.IOException;
@@ -40,6 +41,19 @@ class ClusterPageIT {
     console.post("/cluster/c1/brokers/3/start", "{}", 200);
 
     assertThat(warning).hasCount(0);
+  }
+
+  @Test
+  void topicNameStaysOnOneLineBesideManyPartitions() throws IOException, InterruptedException {
+    console.post("/topic", "{'cluster':'c1','name':'pageviews','partitions':12}", 201);
+
+    console.open("cluster/c1");
+
+    Locator name = console.link("pageviews").first();
+    String countLines =
+        "link => { const text = new Range(); text.selectNodeContents(link); return"
+            + " text.getClientRects().length; }";
+    assertThat(name.evaluate(countLines)).isEqualTo(1);
   }
 
   @Test

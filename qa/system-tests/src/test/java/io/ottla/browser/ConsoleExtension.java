@@ -10,9 +10,13 @@ import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
+import com.microsoft.playwright.options.ColorScheme;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
+import java.io.InputStream;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -176,6 +180,47 @@ final class ConsoleExtension
   AxeBuilder axe() {
     // The default mode opens an extra page per check, which only pages with frames need.
     return new AxeBuilder(page).setLegacyMode(true);
+  }
+
+  /**
+   * Checks that the current page is accessible, and fits the screen, in light and dark mode and on
+   * a phone. Saves a screenshot of each to {@code target/screenshots}.
+   */
+  void checkAppearance(String name) {
+    int width = page.viewportSize().width;
+    checkAppearance(name + "-dark", ColorScheme.DARK, width);
+    checkAppearance(name + "-400", ColorScheme.LIGHT, 400);
+    checkAppearance(name + "-light", ColorScheme.LIGHT, width);
+  }
+
+  private void checkAppearance(String name, ColorScheme scheme, int width) {
+    page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(scheme));
+    page.setViewportSize(width, page.viewportSize().height);
+    page.screenshot(
+        new Page.ScreenshotOptions().setPath(Path.of("target", "screenshots", name + ".png")));
+    assertThat(axe().analyze().getViolations()).as(name).isEmpty();
+    page.waitForFunction("document.documentElement.scrollWidth <= innerWidth");
+  }
+
+  /** Copies the command of a step on the overview, and returns the content of the clipboard. */
+  String copyCommand(String step) {
+    page.evaluate("navigator.clipboard.writeText('')");
+    page.locator(".steps li:has-text('" + step + "') button").click();
+    Supplier<String> clipboard = () -> (String) page.evaluate("navigator.clipboard.readText()");
+    page.waitForCondition(() -> !clipboard.get().isEmpty());
+    return clipboard.get();
+  }
+
+  /** Runs a script that must succeed, and returns its standard output. */
+  String runInShell(String script) throws IOException, InterruptedException {
+    var builder = new ProcessBuilder("sh", "-ec", script).redirectError(Redirect.DISCARD);
+    builder.environment().put("no_proxy", "*");
+    Process shell = builder.start();
+    try (InputStream output = shell.getInputStream()) {
+      String text = new String(output.readAllBytes(), StandardCharsets.UTF_8);
+      assertThat(shell.waitFor()).as(script).isZero();
+      return text;
+    }
   }
 
   ConsoleServer server() {

@@ -11,7 +11,6 @@ import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.AriaRole;
 import io.ottla.testkit.Api;
-import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.file.Files;
@@ -20,7 +19,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -128,6 +126,22 @@ class EventsIT {
     assertThat(console.dialog()).hasCount(0);
   }
 
+  /** A page that is served over HTTP by another machine has no {@code navigator.clipboard}. */
+  @Test
+  void copiesWithoutTheClipboardApi() throws IOException, InterruptedException {
+    console.createTopic("insecure");
+    publish("insecure", "\"value\":\"copied anyway\"");
+    try (Page page = console.page().context().newPage()) {
+      page.addInitScript(
+          "window.clipboard = navigator.clipboard; delete Navigator.prototype.clipboard");
+      page.navigate(console.server().url() + "/#/topic/c1/insecure?event=0-0");
+
+      page.getByText("Copy as curl").click();
+
+      assertThat((String) page.evaluate("clipboard.readText()")).contains("copied anyway");
+    }
+  }
+
   @Test
   void copyAsCurlProducesWorkingCommand() throws IOException, InterruptedException {
     createTopic("copied");
@@ -137,10 +151,8 @@ class EventsIT {
     console.click("Copy as curl");
     String command = (String) console.page().evaluate("navigator.clipboard.readText()");
 
-    Process shell = new ProcessBuilder("sh", "-c", command + " -sf -o /dev/null").start();
+    console.runInShell(command + " -f");
 
-    assertThat(shell.waitFor(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
-    assertThat(shell.exitValue()).isZero();
     JsonNode events = console.api().get("/search?topic=copied").expect(200).required("events");
     assertThat(events).hasSize(2);
     assertThat(events.get(0).required("value")).isEqualTo(events.get(1).required("value"));

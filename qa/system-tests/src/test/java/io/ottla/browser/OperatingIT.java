@@ -162,8 +162,10 @@ class OperatingIT {
     console.api().post("/producer", Api.object().put("name", "web-1")).expect(201);
     createTopic("audited");
 
-    console.open("access/producers");
+    console.open("topics");
+    console.link("All producers").click();
     assertThat(console.rows("Producers").first()).containsText("web-1");
+    console.link("Access").click();
     console.link("Audit log").click();
 
     assertThat(console.rows("Audit log").first()).containsText("topic.create");
@@ -175,7 +177,8 @@ class OperatingIT {
     console.api().get("/events?topic=watched&group=early").expect(200);
     console.api().get("/events?topic=watched&group=late-riser").expect(200);
 
-    console.open("access/consumers");
+    console.open("groups");
+    console.link("All consumers").click();
 
     Locator firstRow = console.rows("Consumers").first();
     assertThat(firstRow).containsText(Pattern.compile("late-riser.*active.*HTTP.*3.*watched"));

@@ -85,6 +85,32 @@ class QueuePageIT {
     assertThat(console.stat("Dead letters")).hasText("1");
   }
 
+  @Test
+  void finishedJobIsFoundThroughItsEvent() throws Exception {
+    console.createTopic("letters");
+    console.post("/queue", "{'name':'postman','topics':['letters']}", 201);
+    console.post("/events?topic=letters", "{'value':1}", 201);
+    for (String acknowledgement :
+        List.of("{'release':'%s','delay_ms':0,'reason':'nobody home'}", "{'accept':'%s'}")) {
+      String lease =
+          console
+              .post("/queue/postman/take", "{'wait_ms':20000}", 200)
+              .required("lease")
+              .asString();
+      console.post("/queue/postman/ack", acknowledgement.formatted(lease), 200);
+    }
+    console.open("queue/c1/postman");
+
+    console.link("Finished").click();
+    console.link("Events of letters").click();
+    console.rows("Events, newest first").click();
+    console.link("postman").click();
+
+    assertThat(console.field("History")).containsText("nobody home");
+    assertThat(console.field("History")).containsText("Attempt 2 succeeded");
+    console.click("Close");
+  }
+
   private void settleNext(String type, String reason) throws Exception {
     String lease =
         console.post("/queue/charge/take", "{'wait_ms':20000}", 200).required("lease").asString();

@@ -63,7 +63,7 @@ class ScaleIT {
     measureView("topic/c1/wide/partitions", console.rows("Partitions").first());
     measureView("topic/c1/wide", console.text("No events."));
     measureView("cluster/c1", console.text("This cluster has %,d topics.".formatted(TOPICS + 1)));
-    measureView("access/consumers", console.link("g-0999"));
+    measureView("consumers", console.link("g-0999"));
   }
 
   private static JsonNode topicRequest(String name, int partitions) {
