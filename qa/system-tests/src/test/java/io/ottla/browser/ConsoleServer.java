@@ -67,7 +67,11 @@ record ConsoleServer(URI url, Path directory, Runnable stopAction) implements Au
       options.addAll(jvmOptions);
       List<String> allArguments =
           new ArrayList<>(
-              List.of("--port", "0", "--data-dir", directory.resolve("data").toString()));
+              List.of(
+                  "--port=0",
+                  "--kafka-port=0",
+                  "--data-dir",
+                  directory.resolve("data").toString()));
       allArguments.addAll(List.of(arguments));
       ServerProcess server =
           ServerProcess.start(

@@ -169,6 +169,15 @@ public final class NodeChecks {
       String summary = "%s reports: %s.".formatted(subject, warning);
       problems.add(HealthProblem.of(ProblemKind.NODE_DEGRADED, node, summary));
     }
+    for (Cluster cluster : deployment.onlineClusters()) {
+      String summary = "%s does not accept Kafka clients of %s: %s.";
+      cluster
+          .locator()
+          .ports()
+          .bindError()
+          .map(error -> summary.formatted(subject, cluster.name(), error))
+          .ifPresent(text -> problems.add(HealthProblem.of(ProblemKind.NODE_DEGRADED, node, text)));
+    }
     for (OfflineCluster offline : deployment.offlineClusters()) {
       String summary =
           "%s does not serve the cluster in %s: %s."

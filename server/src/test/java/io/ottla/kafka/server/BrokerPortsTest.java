@@ -22,6 +22,8 @@ import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
+import io.ottla.service.monitoring.HealthProblem;
+import io.ottla.service.monitoring.ProblemScope;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -224,12 +226,20 @@ class BrokerPortsTest {
         .contains("port " + defaultPortSocket.getLocalPort() + " is in use");
     assertThat(openPorts(first)).isEmpty();
     await().until(() -> services.readiness().reasonsNotReady().isEmpty()); // HTTP still works
+    assertThat(problems()).anyMatch(summary -> summary.contains(first.kafkaError().orElseThrow()));
 
     defaultPortSocket.close();
     await().until(() -> !openPorts(describe("c1")).isEmpty());
     assertThat(describe("c1").kafkaError()).isEmpty();
     assertThat(describe("c1").kafkaAddress())
         .contains("kafka.test:" + defaultPortSocket.getLocalPort());
+    await().until(() -> problems().stream().noneMatch(summary -> summary.contains("Kafka")));
+  }
+
+  private List<String> problems() {
+    var everything = new ProblemScope(Optional.empty(), Optional.empty(), Optional.empty());
+    var list = unwrap(services.describeProblems(Permissions.ALL).list(everything, List.of()));
+    return list.problems().stream().map(HealthProblem::summary).toList();
   }
 
   @Test
