@@ -281,17 +281,26 @@ public final class Jobs {
   }
 
   /**
-   * Counts the jobs whose state allows an action, and changes nothing. Fails like {@link #find}.
+   * Counts the jobs whose state allows an action, and changes nothing. Fails like {@link #find},
+   * and with {@code DELAY_EXCEEDS_RETENTION}.
    */
   public ServiceResult<JobChanges> dryRun(
       ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
     return find(queue, selector, limits)
-        .map(
+        .then(
             found -> {
-              long count = found.jobs().stream().filter(job -> wouldChange(action, job)).count();
-              long skipped = found.jobs().size() - count;
-              return new JobChanges(
-                  count, List.of(), skipped, List.of(), found.unreadable(), Optional.empty());
+              List<Job> jobs =
+                  found.jobs().stream().filter(job -> wouldChange(action, job)).toList();
+              int skipped = found.jobs().size() - jobs.size();
+              var changes =
+                  new JobChanges(
+                      jobs.size(),
+                      List.of(),
+                      skipped,
+                      List.of(),
+                      found.unreadable(),
+                      Optional.empty());
+              return validateDelays(jobs, action).map(_ -> changes);
             });
   }
 
@@ -417,19 +426,27 @@ public final class Jobs {
     if (jobs.isEmpty()) {
       return tracked.isEmpty() ? notFound() : exhausted();
     }
-    ServiceResult<?> checked = ServiceResult.ok(jobs);
-    for (Job job : jobs) {
-      QueuePartition partition = job.event().partition();
-      Ack delay = delayOf(partition, job.event().offset(), dueMs);
-      checked = checked.then(_ -> partition.validate(List.of(delay)));
-    }
-    return checked.then(_ -> changeAll(jobs, dueMs));
+    return validateDelays(jobs, new JobAction.SetDueTime(dueMs)).then(_ -> changeAll(jobs, dueMs));
   }
 
-  /** Expresses a new due time in the form that {@link QueuePartition#validate} checks. */
-  static Ack delayOf(QueuePartition partition, long offset, long dueMs) {
-    long delayMs = dueMs - partition.cluster().clock().wallMs();
-    return new Ack(AckType.POSTPONE, 0, offset, offset + 1, delayMs, "");
+  private static ServiceResult<?> validateDelays(List<Job> jobs, JobAction action) {
+    ServiceResult<?> checked = ServiceResult.ok(jobs);
+    for (Job job : jobs) {
+      List<Ack> delay = delayOf(job, action).stream().toList();
+      checked = checked.then(_ -> job.event().partition().validate(delay));
+    }
+    return checked;
+  }
+
+  /** Returns the new due time, if any, in the form that {@link QueuePartition#validate} checks. */
+  static Optional<Ack> delayOf(Job job, JobAction action) {
+    if (!(action instanceof JobAction.SetDueTime(long dueMs))
+        || action.equals(JobAction.cancel())) {
+      return Optional.empty();
+    }
+    long offset = job.event().offset();
+    long delayMs = dueMs - job.event().partition().cluster().clock().wallMs();
+    return Optional.of(new Ack(AckType.POSTPONE, 0, offset, offset + 1, delayMs, ""));
   }
 
   /** The state of one job does not keep the others from being changed. */

@@ -148,9 +148,10 @@ public final class MatchingJobs {
     private final JobSearch search;
     private final List<Jobs.Position> changed = new ArrayList<>();
 
-    // What was found in the current partition. Neither holds an event.
+    // What was found in the current partition. None holds an event.
     private final List<Ack> acks = new ArrayList<>();
     private final List<ChangeJob> commands = new ArrayList<>();
+    private final List<Ack> delays = new ArrayList<>();
 
     private int remainingChanges = MAX_CHANGES;
     private long count;
@@ -174,6 +175,7 @@ public final class MatchingJobs {
       long skippedBefore = skipped;
       acks.clear();
       commands.clear();
+      delays.clear();
       ServiceResult<Long> next =
           find(partition, first)
               .then(offset -> settle(partition).map(_ -> offset))
@@ -202,6 +204,10 @@ public final class MatchingJobs {
         skipped++;
       } else if (isDryRun) {
         count += match.range().count();
+        // Only the oldest job is checked, because retention deletes it first.
+        if (delays.isEmpty()) {
+          addDelay(match);
+        }
       } else if (remainingChanges-- <= 0) {
         return false;
       } else if (action instanceof JobAction.Settle(AckType type)) {
@@ -209,8 +215,13 @@ public final class MatchingJobs {
       } else if (action instanceof JobAction.SetDueTime(long dueMs)) {
         long publishedDueMs = DueTime.of(match.job().orElseThrow().event().record().headers());
         commands.add(new ChangeJob(match.range().first(), dueMs, publishedDueMs));
+        addDelay(match);
       }
       return true;
+    }
+
+    private void addDelay(Match match) {
+      match.job().flatMap(job -> Jobs.delayOf(job, action)).ifPresent(delays::add);
     }
 
     private ServiceResult<Long> settle(QueuePartition partition) {
@@ -221,11 +232,6 @@ public final class MatchingJobs {
 
     /** Returns the offset of the first job that failed, or {@link QueueState#NEVER}. */
     private ServiceResult<Long> changeEach(QueuePartition partition) {
-      List<Ack> delays =
-          commands.stream()
-              .filter(command -> !command.isCancellation())
-              .map(command -> Jobs.delayOf(partition, command.offset(), command.dueMs()))
-              .toList();
       return partition
           .validate(delays)
           .then(_ -> record(partition, partition.changeJobs(commands)));

@@ -9,6 +9,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests the selection of jobs by conditions. For the JSON literals, see {@link QueueFixture}. */
@@ -80,6 +82,19 @@ class JobSelectorsTest {
         .containsExactly(1000, 2);
     assertThat(second.get("next_cursor").isNull()).isTrue();
     assertThat(list("all=true")).containsExactly(5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"'all':true", "'topic':'$','partition':0,'offset':0"})
+  void dryRunRejectsADelayBeyondRetention(String selector) {
+    publish("ada");
+
+    queue
+        .send(
+            "POST",
+            "/queue/$/reschedule",
+            "{" + selector + ",'delay_ms':1209600000,'dry_run':true}")
+        .problem(422, "delay_exceeds_retention");
   }
 
   @Test
