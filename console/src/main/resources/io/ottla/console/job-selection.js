@@ -15,6 +15,8 @@ const CONDITIONS = [
   { name: 'filter', label: 'Filter', input: { hint: 'An expression, such as value.total > 100.' } },
 ];
 
+const NO_CONDITIONS = Object.fromEntries(CONDITIONS.map(({ name }) => [name, '']));
+
 const MAX_SHOWN_ERRORS = 20;
 
 const RUN_NOW = {
@@ -92,7 +94,11 @@ async function changeCommand(queue, action, selector, scope) {
   }
   return {
     title: `${action.label} ${scope} ${noun}s`,
-    text: [`${pluralize(count, noun)} ${action.effect} `, describeConditions(selector)],
+    text: [
+      `${pluralize(count, noun)} ${action.effect} `,
+      describeConditions(selector),
+      'Any that match by the time you confirm are included.',
+    ],
     submitLabel: action.submitLabel,
     kind: action.kind,
     perform: async () => {
@@ -125,14 +131,13 @@ export function selectionButtons(commands, queue, selector) {
 
 /** Shows the conditions of a selector, if it has any. */
 export function Conditions({ selector }) {
-  const clear = () => updateQuery(Object.fromEntries(CONDITIONS.map(({ name }) => [name, ''])));
   return (
     hasConditions(selector) &&
     h(
       'p',
       { class: 'hint' },
       describeConditions(selector),
-      h('button', { type: 'button', class: 'plain link', onClick: clear }, 'Show all'),
+      h('button', { type: 'button', class: 'plain link', onClick: () => updateQuery(NO_CONDITIONS) }, 'Show all'),
     )
   );
 }
@@ -149,7 +154,17 @@ async function fetchErrors(queue, signal) {
   return [...counts].map(([error, count]) => ({ error, count })).sort((a, b) => b.count - a.count);
 }
 
-/** Groups the dead letters by their last error. Choosing an error selects the dead letters that contain it. */
+/** Selects the dead letters that contain an error, and says how many of them have a longer one. */
+function SelectByError({ error, groups }) {
+  const more = groups.filter((other) => other.error !== error && other.error?.includes(error)).reduce((sum, { count }) => sum + count, 0);
+  return h(
+    'button',
+    { type: 'button', onClick: () => updateQuery({ ...NO_CONDITIONS, error }) },
+    more > 0 ? `Select these and ${number(more)} more` : 'Select these',
+  );
+}
+
+/** Groups the dead letters by their last error. */
 export function DeadLettersByError({ queue }) {
   const live = useLive((signal) => fetchErrors(queue, signal), [], 30_000);
   useEffect(() => {
@@ -157,20 +172,22 @@ export function DeadLettersByError({ queue }) {
       live.reload();
     }
   }, [queue.dead]);
-  const columns = [
+  const columnsFor = (groups) => [
     { name: 'error', isFlexible: true, value: ({ error }) => error ?? 'No reason known' },
     { name: 'dead letters', isNumber: true, show: ({ count }) => number(count) },
-    {
-      name: 'actions',
-      isActions: true,
-      show: ({ error }) => error && h('button', { type: 'button', onClick: () => updateQuery({ error }) }, 'Select these'),
-    },
+    { name: 'actions', isActions: true, show: ({ error }) => error && h(SelectByError, { error, groups }) },
   ];
   return h(
     Section,
     { title: 'Dead letters by error' },
     h(Loaded, { live }, (groups) => [
-      h(Rows, { label: 'Errors', columns, rows: groups.slice(0, MAX_SHOWN_ERRORS), keyOf: ({ error }) => error ?? '', isShort: true }),
+      h(Rows, {
+        label: 'Errors',
+        columns: columnsFor(groups),
+        rows: groups.slice(0, MAX_SHOWN_ERRORS),
+        keyOf: ({ error }) => error ?? '',
+        isShort: true,
+      }),
       groups.length > MAX_SHOWN_ERRORS &&
         h('p', { class: 'hint' }, `${pluralize(groups.length - MAX_SHOWN_ERRORS, 'rarer error')} not shown.`),
     ]),

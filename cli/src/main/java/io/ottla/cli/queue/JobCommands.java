@@ -195,7 +195,9 @@ public final class JobCommands {
           return;
         }
         console().printMessage(message);
-        confirm(confirmation, () -> verb + " these jobs of queue " + name + "?");
+        confirm(
+            confirmation,
+            () -> verb + " these jobs of queue " + name + ", and any that match by then?");
       } else if (removesJobs) {
         confirm(confirmation, () -> verb + " this job of queue " + name + "?");
       }

@@ -59,7 +59,7 @@ class QueuePageIT {
         "/queue", "{'name':'charge','topics':['charges'],'retry_backoff_ms':3600000}", 201);
     for (String reason : List.of("gateway down", "gateway down", "card declined")) {
       console.post("/events?topic=charges", "{'value':1}", 201);
-      settleNext("release", reason);
+      settleNext("charge", "release", reason);
     }
     console.open("queue/c1/charge");
 
@@ -69,7 +69,7 @@ class QueuePageIT {
     console.click("Run them now");
     assertThat(console.text("Started 3 jobs.")).isVisible();
     for (String reason : List.of("gateway down", "gateway down", "card declined")) {
-      settleNext("reject", reason);
+      settleNext("charge", "reject", reason);
     }
     console.link("Dead 3").click();
     assertThat(console.rows("Errors")).hasCount(2);
@@ -111,11 +111,31 @@ class QueuePageIT {
     console.click("Close");
   }
 
-  private void settleNext(String type, String reason) throws Exception {
+  @Test
+  void selectingAnErrorDisclosesTheLongerErrorsThatContainIt() throws Exception {
+    console.createTopic("refunds");
+    console.post("/queue", "{'name':'refund','topics':['refunds']}", 201);
+    for (String reason : List.of("timeout", "timeout", "timeout after the payment")) {
+      console.post("/events?topic=refunds", "{'value':1}", 201);
+      settleNext("refund", "reject", reason);
+    }
+    console.open("queue/c1/refund/dead?key=other");
+
+    console.click("Select these and 1 more");
+
+    assertThat(console.rows("Dead jobs")).hasCount(3);
+    console.click("Discard selected");
+    assertThat(console.dialog()).containsText("3 dead letters will not be redelivered.");
+    assertThat(console.dialog()).containsText("Any that match by the time you confirm");
+    console.click("Discard permanently");
+    assertThat(console.text("Discarded 3 dead letters.")).isVisible();
+  }
+
+  private void settleNext(String queue, String type, String reason) throws Exception {
+    String path = "/queue/" + queue;
     String lease =
-        console.post("/queue/charge/take", "{'wait_ms':20000}", 200).required("lease").asString();
-    console.post(
-        "/queue/charge/ack", "{'%s':'%s','reason':'%s'}".formatted(type, lease, reason), 200);
+        console.post(path + "/take", "{'wait_ms':20000}", 200).required("lease").asString();
+    console.post(path + "/ack", "{'%s':'%s','reason':'%s'}".formatted(type, lease, reason), 200);
   }
 
   @Test
