@@ -70,6 +70,9 @@ public final class ProblemRoutes {
   /** {@code GET /problems}: checks the resources that the caller may describe. */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "type", "name"));
+    if (fields.hasText("name", "")) {
+      throw fields.invalid("name", "must not be empty");
+    }
     var scope = new ProblemScope(fields.text("cluster"), parseType(fields), fields.text("name"));
     ProblemList list =
         orProblem(

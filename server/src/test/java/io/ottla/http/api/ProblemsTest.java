@@ -123,7 +123,8 @@ class ProblemsTest {
   }
 
   @Test
-  void unknownTypeOrClusterIsAnError() {
+  void invalidScopeIsAnError() {
+    api.get("/problems?type=queue&name=").invalid("name");
     api.get("/problems?type=queues").invalid("type");
     api.get("/problems?cluster=none").problem(404, "cluster_not_found");
   }

@@ -3009,7 +3009,7 @@ paths:
         - name: name
           in: query
           description: Check only resources with this name
-          schema: {type: string}
+          schema: {type: string, minLength: 1}
       responses:
         '200':
           description: The most urgent problems, in that order
