@@ -78,6 +78,18 @@ class GroupCommandsTest {
   }
 
   @Test
+  void offersToSkipTheOldestRetainedEvent() {
+    String failure =
+        """
+        "lag":5,"failure":{"offset":4,"error":"e","count":1,\
+        "first_at":"2026-01-31T12:00:00Z","last_at":"2026-01-31T12:00:00Z"}}]\
+        """;
+    shell.server.stub("GET /group/g1", 200, GROUP.replace("\"lag\":9}]", failure));
+
+    assertThat(shell.run("group", "describe", "g1").out()).contains("--partition=0 --offset=4");
+  }
+
+  @Test
   void skipsAnEvent() {
     shell.server.stub("POST /group/g1/skip", 200, COMMITTED);
 

@@ -43,7 +43,8 @@ export function Failures({ group, onSkipped }) {
 
 function Failure({ group, progress, onSkip }) {
   const { offset, error, count, first_at: firstAt, last_at: lastAt } = progress.failure;
-  const committed = progress.committed ?? 0;
+  // The events at the committed offset may have been deleted.
+  const next = progress.last_stable_offset - progress.lag;
   const name = failedEventName(progress);
   return h(
     'div',
@@ -55,11 +56,11 @@ function Failure({ group, progress, onSkip }) {
         ['Failures', [number(count), ', first ', h(RelativeTime, { at: firstAt }), ', last ', h(RelativeTime, { at: lastAt })]],
       ],
     }),
-    committed < offset
+    next < offset
       ? h(
           'p',
           { class: 'hint' },
-          `The group continues at offset ${committed}, so a skip would also lose up to ${pluralize(offset - committed, 'earlier event')}. `,
+          `The group continues at offset ${next}, so a skip would also lose up to ${pluralize(offset - next, 'earlier event')}. `,
           'Run the consumer with one event per page until it fails again.',
         )
       : canOperate() && h('button', { type: 'button', 'aria-label': `Skip this event: ${name}`, onClick: onSkip }, 'Skip this event…'),

@@ -13,7 +13,6 @@ import io.ottla.client.admin.GroupListing;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.PartitionProgress;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -116,7 +115,7 @@ public final class GroupCommands {
       new Table("FAILURES", "FIRST", "LAST", "ERROR")
           .addRow(failure.count(), failure.firstAt(), failure.lastAt(), failure.error())
           .print(console());
-      if (failure.offset() == Objects.requireNonNullElse(progress.committed(), 0L)) {
+      if (continuesAt(progress, failure.offset())) {
         console().printLine("Fix the consumer, or skip the event:");
         console().printLine("  $ " + skipCommand(group, progress, failure.offset()));
       } else {
@@ -124,6 +123,13 @@ public final class GroupCommands {
             .printLine(
                 "Fix the consumer. To skip only this event, first let it commit the earlier ones.");
       }
+    }
+
+    /** Uses the lag, because the events at the committed offset may have been deleted. */
+    private static boolean continuesAt(PartitionProgress progress, long offset) {
+      Long stableOffset = progress.lastStableOffset();
+      Long lag = progress.lag();
+      return stableOffset != null && lag != null && stableOffset - lag == offset;
     }
 
     /** The group's name is chosen by a client, so it is quoted for a POSIX shell. */

@@ -65,12 +65,12 @@ public final class CoordinatorErrors {
       case GroupError.AssignmentTooLarge() -> assignmentTooLarge();
       case GroupError.SubscriptionsTooLarge(long limitBytes) -> subscriptionsTooLarge(limitBytes);
       case GroupError.FilterDiffers(String memberId) -> filterDiffers(memberId);
-      case GroupError.NotNextEvent(TopicPartition partition, long committedOffset) ->
+      case GroupError.NotNextEvent(TopicPartition partition, long nextOffset) ->
           ServiceError.of(
               ErrorCode.NOT_BLOCKED,
               ("the group continues at offset %s of %s, and only the event there can be skipped;"
                       + " reset its offsets to skip several")
-                  .formatted(committedOffset, describePartition(partition, view)));
+                  .formatted(nextOffset, describePartition(partition, view)));
       case GroupError.GroupActive() ->
           ServiceError.of(ErrorCode.GROUP_ACTIVE, "the group has active members");
     };

@@ -95,7 +95,7 @@ public sealed interface GroupRequest {
   }
 
   /**
-   * Advances the committed offset of a partition by one, whether or not the group is active.
+   * Commits past the group's next event in a partition, whether or not the group is active.
    *
    * @param next the offset after the skipped event
    */

@@ -448,8 +448,8 @@ public final class HttpGroupCoordinator {
   }
 
   /**
-   * Commits past the event at the committed offset. Members keep their positions, and their commits
-   * by position or cursor cannot undo it.
+   * Commits past the group's next event. Members keep their positions, and their commits by
+   * position or cursor cannot undo it.
    */
   public Decision<Committed> skip(GroupRequest.Skip request, LogBounds bounds, long nowMs) {
     groups.refreshOffsets(request.group());

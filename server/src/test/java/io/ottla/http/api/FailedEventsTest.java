@@ -83,6 +83,15 @@ class FailedEventsTest {
   }
 
   @Test
+  void oldestRetainedEventIsSkippedAlthoughDeletedOnesAreUncommitted() {
+    api.delete("/topic/" + name + "/events?all=true").ok(200);
+    post("/events", "{'topic':'$','partition':0,'value':1}").ok(201);
+    assertThat(report("'offset':4,'error':'e'").status()).isEqualTo(204);
+
+    assertThat(skip(0, 4).ok(200).at("/committed/0/offset").asLong()).isEqualTo(5);
+  }
+
+  @Test
   void blockedGroupIsOneProblemWithThePositionAndWithoutTheError() {
     assertThat(report("'offset':0,'error':'private'").status()).isEqualTo(204);
     leave();

@@ -140,7 +140,7 @@ public final class FailedEvents {
 
   /**
    * Commits past a reported event, even if the group has active members. Fails with {@code
-   * NOT_BLOCKED} unless the event is reported and is at the committed offset.
+   * NOT_BLOCKED} unless the event is reported and is at the offset from which the group continues.
    */
   public ServiceResult<CommitResult> skip(
       Optional<String> cluster, String group, EventPosition event) {

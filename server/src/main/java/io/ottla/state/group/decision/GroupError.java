@@ -58,8 +58,8 @@ public sealed interface GroupError {
    */
   record FilterDiffers(String memberId) implements GroupError {}
 
-  /** The event to skip is not at the committed offset. */
-  record NotNextEvent(TopicPartition partition, long committedOffset) implements GroupError {}
+  /** The event to skip is not at the offset from which the group continues. */
+  record NotNextEvent(TopicPartition partition, long nextOffset) implements GroupError {}
 
   /** The group has active members. */
   record GroupActive() implements GroupError {}

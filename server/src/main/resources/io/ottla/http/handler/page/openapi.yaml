@@ -2675,7 +2675,8 @@ paths:
       x-stability: experimental
       summary: Skip the event that blocks a group
       description: |
-        Commits past one event, which must have a reported failure and be at the committed offset. The group may have active members.
+        Commits past one event, which must have a reported failure and be at the offset from which the group continues. The group may have
+        active members.
         One that has already received the event may fail on it once more.
       requestBody:
         required: true
@@ -2713,7 +2714,7 @@ paths:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [cluster_not_found, group_not_found, topic_not_found]
         '409':
-          description: '`not_blocked`: the event has no reported failure, or is not at the committed offset; or `group_protocol`'
+          description: '`not_blocked`: the event has no reported failure, or the group continues before it; or `group_protocol`'
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
