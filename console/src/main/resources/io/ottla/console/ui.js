@@ -321,6 +321,6 @@ async function copyText(text, button) {
   input.remove();
   button.focus();
   if (!isCopied) {
-    throw new Error('The browser refused to copy the text.');
+    throw new Error('The browser did not allow copying the text.');
   }
 }

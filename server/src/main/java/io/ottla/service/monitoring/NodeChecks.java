@@ -170,13 +170,13 @@ public final class NodeChecks {
       problems.add(HealthProblem.of(ProblemKind.NODE_DEGRADED, node, summary));
     }
     for (Cluster cluster : deployment.onlineClusters()) {
-      String summary = "%s does not accept Kafka clients of %s: %s.";
-      cluster
-          .locator()
-          .ports()
-          .bindError()
-          .map(error -> summary.formatted(subject, cluster.name(), error))
-          .ifPresent(text -> problems.add(HealthProblem.of(ProblemKind.NODE_DEGRADED, node, text)));
+      Optional<String> bindError = cluster.locator().ports().bindError();
+      if (bindError.isPresent()) {
+        String summary =
+            "%s does not accept Kafka clients of %s: %s."
+                .formatted(subject, cluster.name(), bindError.get());
+        problems.add(HealthProblem.of(ProblemKind.NODE_DEGRADED, node, summary));
+      }
     }
     for (OfflineCluster offline : deployment.offlineClusters()) {
       String summary =
