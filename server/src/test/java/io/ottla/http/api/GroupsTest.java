@@ -100,7 +100,8 @@ class GroupsTest {
             "end_offset",
             "last_stable_offset",
             "lag",
-            "lag_ms");
+            "lag_ms",
+            "failure");
     assertThat(partition.get("consumer_id").asLong()).isEqualTo(id);
     assertThat(group.get("partitions")).hasSize(3);
     assertThat(countCommits("shown", group.get("offsets_partition").asInt())).isPositive();
