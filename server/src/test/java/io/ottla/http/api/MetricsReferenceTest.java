@@ -108,6 +108,17 @@ class MetricsReferenceTest {
     InstantSource clock = InstantSource.system();
     try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
       MetricsPage.read(nodes.api(1)).families().forEach(families::putIfAbsent);
+      // This metric needs a received request, which a leader may lack. At most one node leads.
+      String requests = "ottla_node_requests_total";
+      await()
+          .until(
+              () -> {
+                for (int node : new int[] {1, 2}) {
+                  var family = MetricsPage.read(nodes.api(node)).families().get(requests);
+                  families.computeIfAbsent(requests, _ -> family);
+                }
+                return families.containsKey(requests);
+              });
     }
     collectBucketMetrics(directory.resolve("with-bucket"), families);
     page = new MetricsPage(families);
