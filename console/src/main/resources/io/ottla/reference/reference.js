@@ -26,6 +26,23 @@ function showStability(node) {
   Object.values(node).filter((child) => child instanceof Object).forEach(showStability);
 }
 
+/** Corrections of the faults that axe-core finds in Scalar's markup, by selector. A corrected element no longer matches its selector. */
+const ARIA_CORRECTIONS = {
+  'aside[role=navigation], button[role=search]': (element) => element.removeAttribute('role'),
+  'button[aria-selected]:not([role])': (button) => Object.assign(button, { ariaCurrent: button.ariaSelected, ariaSelected: null }),
+  '.client-libraries__select:not([role])': (button) => Object.assign(button, { role: 'tab', ariaLabel: 'More languages' }),
+  ':is(.code-copy, .scalar-code-copy):not([aria-label])': (button) => button.setAttribute('aria-label', 'Copy'),
+  'button div.selected-content-type[tabindex]': (label) => label.removeAttribute('tabindex'),
+  'button.parameter-item-trigger button': (menu) => menu.closest('.parameter-item-trigger').after(menu), // of the content types
+  'ul.endpoints:not([tabindex])': (list) => list.setAttribute('tabindex', '0'),
+};
+
+function correctAria() {
+  for (const [selector, correct] of Object.entries(ARIA_CORRECTIONS)) {
+    document.querySelectorAll(selector).forEach(correct);
+  }
+}
+
 const api = await (await fetch('docs/openapi.json')).json();
 
 // The section is added here, because a generator would turn a second tag in the document into a duplicate class.
@@ -45,6 +62,9 @@ for (const operation of Object.values(api.paths).flatMap(Object.values)) {
 Object.values(api.components.schemas).forEach(markUntyped);
 showStability(api);
 api.servers = [{ url: new URL('.', location.href).href.slice(0, -1) }];
+
+// Scalar renders each section when it comes into view.
+new MutationObserver(correctAria).observe(document.body, { subtree: true, childList: true, attributeFilter: ['aria-selected'] });
 
 Scalar.createApiReference('#app', {
   content: api,

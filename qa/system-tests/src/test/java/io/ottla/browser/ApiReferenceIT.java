@@ -104,8 +104,10 @@ class ApiReferenceIT {
   }
 
   @Test
-  void pageFollowsTheColorSchemeAndFitsAPhone() {
+  void pageIsAccessibleFollowsTheColorSchemeAndFitsAPhone() {
+    assertThat(page.locator("button:has-text('Test Request')").first()).isAttached();
     saveScreenshot("docs-light");
+    assertThat(console.axe().analyze().getViolations()).isEmpty();
 
     page.emulateMedia(new Page.EmulateMediaOptions().setColorScheme(ColorScheme.DARK));
     assertThat(page.locator("body")).containsClass("dark-mode");
@@ -114,6 +116,7 @@ class ApiReferenceIT {
     page.setViewportSize(400, 900);
     assertThat(console.button("Open Menu")).isVisible();
     saveScreenshot("docs-400");
+    assertThat(console.axe().analyze().getViolations()).isEmpty();
     assertThat((Integer) page.evaluate("document.documentElement.scrollWidth - innerWidth"))
         .isLessThanOrEqualTo(0);
   }
