@@ -83,7 +83,7 @@ public final class StatusCommand extends AdminCommand {
       String since = problem.since() == null ? "" : " Since " + problem.since() + ".";
       console().printLine(problem.severity() + ": " + problem.summary() + since);
       console().printLine("  " + problem.remedy());
-      problem.commands().forEach(command -> console().printLine("  $ " + command));
+      problem.commands().forEach(command -> console().printLine("  $ " + commandLine(command)));
     }
     if (list.total() > list.problems().size()) {
       console()

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cli.Shell.Result;
 import io.ottla.testkit.FakeServer.RecordedRequest;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ClusterCommandsTest {
   private static final String CLUSTER =
@@ -219,6 +222,19 @@ class ClusterCommandsTest {
         .contains("\"ready\":false,\"reasons\":[\"c1: no \\\"leader\\\"\"]")
         .contains("\"problems\":[{\"code\":\"dead_letters\"", "\"total_problems\":2")
         .endsWith("\"clusters\":[" + CLUSTER_WITH_TOPICS + "]}\n");
+  }
+
+  @Test
+  void suggestedCommandRepeatsTheConnectionOptions(@TempDir Path directory) throws IOException {
+    stubReadiness(200, "{\"status\":\"ready\"}");
+    shell.server.stub("GET /cluster", 200, "{\"clusters\":[]}");
+    String url = "--url=" + shell.server.url();
+    Path token = Files.writeString(directory.resolve("my token"), "secret");
+
+    Result result = shell.run("status", url, "--access-token-file=" + token);
+
+    assertThat(result.out())
+        .contains("  $ ottla %s --access-token-file='%s' fix\n".formatted(url, token));
   }
 
   @Test

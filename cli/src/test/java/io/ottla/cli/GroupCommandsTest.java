@@ -70,7 +70,7 @@ class GroupCommandsTest {
             FAILURES  FIRST                 LAST                  ERROR
                    3  2026-01-31T12:00:00Z  2026-01-31T12:00:04Z  bad order
             Fix the consumer, or skip the event:
-              $ ottla group skip --cluster=c1 --topic=liked --partition=0 --offset=0 -- 'g1'
+              $ ottla group skip --cluster=c1 --topic=liked --partition=0 --offset=0 -- g1
             """);
     assertThat(shell.run("group", "describe", "g2").out())
         .contains("Blocked at offset 4")

@@ -69,7 +69,7 @@ class IncidentsIT {
         .contains("$ ottla group describe --cluster main payments");
     String skip = "group skip --cluster=main --topic=checkouts --partition=1 --offset=2 -- ";
     assertThat(run("group describe --cluster main payments"))
-        .contains("the amount is not a number", "$ ottla " + skip + "'payments'");
+        .contains("the amount is not a number", "$ ottla " + skip + "payments");
     run(skip + "payments");
 
     consumeOrders(api.url(), remaining);

@@ -12,7 +12,6 @@ import io.ottla.storage.bucket.BucketUrl;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -311,24 +310,6 @@ public final class BackupCommands {
                   + " runs again, it may have lost its offloaded events. Retire it?");
       backups.retire(name, holder);
       report("retired holder " + holder + " of the backup of cluster " + name);
-    }
-  }
-
-  /**
-   * Tells the operator how to retire the lease holders that a restore has replaced. Never fails.
-   */
-  static void reportEarlierHolders(Backups backups, String name, Consumer<String> messages) {
-    try {
-      backups.leases(name).leases().stream()
-          .filter(lease -> !lease.isLocal())
-          .forEach(
-              lease ->
-                  messages.accept(
-                      "the bucket keeps the segments of an earlier server. Once that is gone for"
-                          + " good, run: ottla backup retire %s %s"
-                              .formatted(name, lease.holder())));
-    } catch (OttlaException e) {
-      messages.accept("cannot list the leases of the backup: " + e.getMessage());
     }
   }
 

@@ -176,14 +176,31 @@ public final class RestoreCommand extends BackupSubcommand {
                   + " missing");
     }
     if (restored.undoAt() != null) {
-      console()
-          .printMessage(
-              "to undo this: ottla restore %s --rewind --at %s"
-                  .formatted(restored.cluster(), restored.undoAt()));
+      String undo = "restore %s --rewind --at %s".formatted(restored.cluster(), restored.undoAt());
+      console().printMessage("to undo this: " + commandLine(undo));
     }
     if (from == null && !Boolean.TRUE.equals(isDrill) && !changesNothing()) {
       String name = cluster == null ? restored.cluster() : cluster;
-      BackupCommands.reportEarlierHolders(backups, name, console()::printMessage);
+      reportEarlierHolders(backups, name);
+    }
+  }
+
+  /**
+   * Tells the operator how to retire the lease holders that a restore has replaced. Never fails.
+   */
+  private void reportEarlierHolders(Backups backups, String name) {
+    try {
+      for (var lease : backups.leases(name).leases()) {
+        if (!lease.isLocal()) {
+          console()
+              .printMessage(
+                  "the bucket keeps the segments of an earlier server. Once that is gone for good,"
+                      + " run: "
+                      + commandLine("backup retire %s %s".formatted(name, lease.holder())));
+        }
+      }
+    } catch (OttlaException e) {
+      console().printMessage("cannot list the leases of the backup: " + e.getMessage());
     }
   }
 

@@ -57,7 +57,8 @@ public final class DiskCommands {
       topics.printSection(console());
       if (list.disks().stream().anyMatch(disk -> disk.freeBytes() / 2 < disk.reserveBytes())) {
         console().printLine("");
-        console().printLine("To free space, run: ottla topic delete-events TOPIC --all");
+        console()
+            .printLine("To free space, run: " + commandLine("topic delete-events TOPIC --all"));
       }
       for (int node : list.unavailableNodes()) {
         console().printLine("the directories of node " + node + " could not all be measured");

@@ -117,7 +117,7 @@ public final class GroupCommands {
           .print(console());
       if (continuesAt(progress, failure.offset())) {
         console().printLine("Fix the consumer, or skip the event:");
-        console().printLine("  $ " + skipCommand(group, progress, failure.offset()));
+        console().printLine("  $ " + commandLine(skipCommand(group, progress, failure.offset())));
       } else {
         console()
             .printLine(
@@ -135,13 +135,13 @@ public final class GroupCommands {
     /** The group's name is chosen by a client, so it is quoted for a POSIX shell. */
     private static String skipCommand(
         GroupDescription group, PartitionProgress progress, long offset) {
-      return "ottla group skip --cluster=%s --topic=%s --partition=%s --offset=%s -- '%s'"
+      return "group skip --cluster=%s --topic=%s --partition=%s --offset=%s -- %s"
           .formatted(
               group.cluster(),
               progress.topic(),
               progress.partition(),
               offset,
-              group.group().replace("'", "'\\''"));
+              quote(group.group()));
     }
 
     private static Table memberTable(GroupDescription group) {

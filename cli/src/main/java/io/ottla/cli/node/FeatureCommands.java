@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 public final class FeatureCommands {
   private FeatureCommands() {}
 
-  private static void printText(Console console, Features features) {
+  private static void printText(Console console, Features features, String upgradeCommand) {
     console.printLine("feature level " + features.level());
     Table table = new Table("NODE", "VERSION", "MAX LEVEL");
     for (Features.NodeSupport node : features.nodes()) {
@@ -28,7 +28,7 @@ public final class FeatureCommands {
     table.print(console);
     if (features.availableLevel() > features.level()) {
       console.printLine(
-          "level %s is available: ./ottla feature upgrade".formatted(features.availableLevel()));
+          "level %s is available: %s".formatted(features.availableLevel(), upgradeCommand));
     }
   }
 
@@ -39,7 +39,7 @@ public final class FeatureCommands {
     @Override
     protected void run(NodeAdmin admin) {
       Features features = admin.describeFeatures();
-      print(features.json(), () -> printText(console(), features));
+      print(features.json(), () -> printText(console(), features, commandLine("feature upgrade")));
     }
   }
 
@@ -68,7 +68,7 @@ public final class FeatureCommands {
             () -> "raise the feature level to %s, which prevents a downgrade?".formatted(target));
       }
       Features features = admin.upgradeFeatureLevel(target);
-      print(features.json(), () -> printText(console(), features));
+      print(features.json(), () -> printText(console(), features, commandLine("feature upgrade")));
     }
 
     /** Uses the newest node, so that a node that was not upgraded causes an error. */

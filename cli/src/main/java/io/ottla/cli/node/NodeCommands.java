@@ -36,38 +36,40 @@ public final class NodeCommands {
     }
 
     void printDeployment(DeploymentDescription deployment) {
-      print(deployment.json(), () -> printText(console(), deployment));
+      print(deployment.json(), () -> printText(deployment));
     }
-  }
 
-  private static void printText(Console console, DeploymentDescription deployment) {
-    table(deployment.nodes()).print(console);
-    if (deployment.nodes().stream().noneMatch(NodeDescription::controller)) {
-      console.printLine(
-          "no controller is known to the responding node. If this lasts, start or reconnect the"
-              + " voters; if two are permanently lost, run: ottla node recover-quorum");
-    }
-    for (BrokerReassignment move : deployment.reassignments()) {
-      console.printLine(
-          move.cluster() == null
-              ? "moving the voter from node %s to %s".formatted(move.from(), move.to())
-              : "reassigning broker %s of %s from node %s to %s: %s %%"
-                  .formatted(
-                      move.broker(), move.cluster(), move.from(), move.to(), move.percent()));
-    }
-    for (WaitingMove move : deployment.waiting()) {
-      String subject =
-          move.cluster() == null
-              ? "the voter"
-              : "broker %s of %s".formatted(move.broker(), move.cluster());
-      console.printLine(
-          "waiting to move %s from node %s (%s): %s"
-              .formatted(subject, move.node(), move.reason(), move.detail()));
-    }
-    for (UnusedNode node : deployment.unused()) {
-      console.printLine("node %s is unused: %s".formatted(node.node(), node.detail()));
-      if (node.command() != null) {
-        console.printLine("  to use it, run: " + node.command());
+    private void printText(DeploymentDescription deployment) {
+      Console console = console();
+      table(deployment.nodes()).print(console);
+      if (deployment.nodes().stream().noneMatch(NodeDescription::controller)) {
+        console.printLine(
+            "no controller is known to the responding node. If this lasts, start or reconnect the"
+                + " voters; if two are permanently lost, run: "
+                + commandLine("node recover-quorum"));
+      }
+      for (BrokerReassignment move : deployment.reassignments()) {
+        console.printLine(
+            move.cluster() == null
+                ? "moving the voter from node %s to %s".formatted(move.from(), move.to())
+                : "reassigning broker %s of %s from node %s to %s: %s %%"
+                    .formatted(
+                        move.broker(), move.cluster(), move.from(), move.to(), move.percent()));
+      }
+      for (WaitingMove move : deployment.waiting()) {
+        String subject =
+            move.cluster() == null
+                ? "the voter"
+                : "broker %s of %s".formatted(move.broker(), move.cluster());
+        console.printLine(
+            "waiting to move %s from node %s (%s): %s"
+                .formatted(subject, move.node(), move.reason(), move.detail()));
+      }
+      for (UnusedNode node : deployment.unused()) {
+        console.printLine("node %s is unused: %s".formatted(node.node(), node.detail()));
+        if (node.command() != null) {
+          console.printLine("  to use it, run: " + commandLine(node.command()));
+        }
       }
     }
   }

@@ -28,7 +28,10 @@ final class NodeRecoverCells extends NodeRecoveryCommand {
     if (report.cells().isEmpty()) {
       console().printMessage("every cell has a majority, so none needs a recovery");
     } else if (report.executed()) {
-      console().printMessage("the recovery has started. ./ottla status shows when it has finished");
+      console()
+          .printMessage(
+              "the recovery has started. %s shows when it has finished"
+                  .formatted(commandLine("status")));
     } else {
       printHowToExecute("recover-cells", report.lost());
     }

@@ -21,8 +21,8 @@ abstract class NodeRecoveryCommand extends NodeAdminCommand {
     String lostOption = lostNodes.isEmpty() ? "" : " --lost " + format(lostNodes);
     console()
         .printMessage(
-            "nothing was changed. Make sure that all lost nodes are stopped, and run:"
-                + " ./ottla node %s%s --execute".formatted(command, lostOption));
+            "nothing was changed. Make sure that all lost nodes are stopped, and run: "
+                + commandLine("node %s%s --execute".formatted(command, lostOption)));
   }
 
   static String format(List<Integer> nodes) {

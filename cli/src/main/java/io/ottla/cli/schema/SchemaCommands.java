@@ -183,9 +183,9 @@ public final class SchemaCommands {
         console()
             .printMessage(
                 "note: without \"additionalProperties\": false, later versions can add properties"
-                    + " only at the level FORWARD: ottla schema compatibility "
-                    + file.subject
-                    + " --set FORWARD");
+                    + " only at the level FORWARD: "
+                    + commandLine(
+                        "schema compatibility " + quote(file.subject) + " --set FORWARD"));
       }
     }
 

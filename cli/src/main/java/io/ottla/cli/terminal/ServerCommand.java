@@ -124,6 +124,33 @@ public abstract class ServerCommand extends ConsoleCommand {
     return option != null || envValue == null ? option : Path.of(envValue);
   }
 
+  /**
+   * Returns a command line for the user to paste into a POSIX shell. It repeats this command's
+   * program and connection options, so that it reaches the same server.
+   *
+   * @param arguments the command and its arguments, already quoted. They may begin with {@code
+   *     ottla}, as those that the server suggests do
+   */
+  protected final String commandLine(String arguments) {
+    return quote(System.getProperty("ottla.program", "ottla"))
+        + option("--url", url)
+        + option("--access-token-file", tokenFile)
+        + option("--cacert", caCertificates)
+        + option("--cert", clientCertificate)
+        + option("--cert-key", clientKey)
+        + " "
+        + arguments.replaceFirst("^ottla ", "");
+  }
+
+  private static String option(String name, @Nullable Object value) {
+    return value == null ? "" : " " + name + "=" + quote(value.toString());
+  }
+
+  /** Quotes a word for a POSIX shell, unless that is unnecessary. */
+  protected static String quote(String word) {
+    return word.matches("[\\w./:,-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+  }
+
   /** Returns whether {@code --json} is set. */
   protected final boolean json() {
     return json;
