@@ -184,7 +184,20 @@ public final class NodeChecks {
               .formatted(subject, offline.logDirectory(), offline.reason());
       problems.add(HealthProblem.of(ProblemKind.CLUSTER_OFFLINE, node, summary));
     }
+    if (deployment.onlineClusters().isEmpty()) {
+      noSpaceForACluster(node, subject).ifPresent(problems::add);
+    }
     return problems;
+  }
+
+  /** Only clusters monitor their disks, so this blocks for the data directories. */
+  private Optional<HealthProblem> noSpaceForACluster(Resource node, String subject) {
+    return deployment
+        .diskReserve()
+        .checkFreeSpace(deployment.disk(), deployment.dataDirectories())
+        .map(error -> "%s cannot create a cluster: %s.".formatted(subject, error.detail()))
+        .map(summary -> HealthProblem.of(ProblemKind.PUBLISHING_REJECTED, node, summary))
+        .map(problem -> problem.withRemedy("Free space on that disk, or lower disk_reserve."));
   }
 
   /** Returns at most one problem for each data directory. */

@@ -107,6 +107,21 @@ class ProblemsTest {
   }
 
   @Test
+  void fullDiskIsAnErrorBeforeTheFirstCluster(@TempDir Path directory) throws IOException {
+    var disk = new FaultInjectingDisk();
+    try (var empty = EmbeddedDeployment.open(directory, disk)) {
+      disk.setSpace(_ -> new DiskSpace(90_000_000, 1_000_000_000));
+      empty.api().post("/topic", "{\"name\":\"first\"}").problem(507, "disk_full");
+
+      assertThat(empty.api().get("/problems").ok(200).at("/problems/0").toString())
+          .contains("publishing_rejected", "cannot create a cluster", "disk_reserve");
+
+      disk.setSpace(_ -> new DiskSpace(900_000_000, 1_000_000_000));
+      assertThat(empty.api().get("/problems").ok(200).get("problems")).isEmpty();
+    }
+  }
+
+  @Test
   void resourcesWithoutALeaderAreReportedAsNotChecked() {
     post("/topic", "{'cluster':'c10','name':'down','partitions':1}").ok(201);
     post("/queue", "{'cluster':'c10','name':'down','topics':['down']}").ok(201);

@@ -1,5 +1,6 @@
 package io.ottla.cluster.directory.space;
 
+import io.ottla.platform.disk.ByteSizes;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.result.ServiceError;
@@ -61,8 +62,11 @@ public record DiskReserve(OptionalLong configuredBytes) {
         if (space.usableBytes() < reserveBytes) {
           return Optional.of(
               ServiceError.diskFull(
-                  "data directory %s is full: %d bytes are free, %d are kept in reserve"
-                      .formatted(directory, space.usableBytes(), reserveBytes)));
+                  "data directory %s is full: %s is free, and the reserve is %s"
+                      .formatted(
+                          directory,
+                          ByteSizes.format(space.usableBytes()),
+                          ByteSizes.format(reserveBytes))));
         }
       } catch (IOException e) {
         LOG.warn("failed to read free disk space: directory={}", directory, e);
