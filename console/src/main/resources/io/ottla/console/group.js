@@ -8,7 +8,7 @@ import { groupStatus } from './groups.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
-import { Problems } from './problems.js';
+import { Problems, useProblemCodes } from './problems.js';
 import { ResetDialog } from './reset.js';
 import { link, navigate } from './route.js';
 import { Rows, Table } from './table.js';
@@ -22,6 +22,9 @@ const SEARCH_THRESHOLD = 12;
 export function Group({ cluster, name }) {
   const [isResetting, setResetting] = useState(false);
   const live = useLive((signal) => get(pathOf('group', name), { cluster }, signal), [cluster, name], 2000);
+  const failures = live.value?.partitions.filter((each) => each.failure).length;
+  const problem = useProblemCodes({ cluster, type: 'group', name }, failures)(cluster, name);
+  const statusOf = ({ members, lag }) => groupStatus({ problem, active_members: countActive(members), lag, recent_lags: [] });
   const close = () => {
     setResetting(false);
     live.reload();
@@ -33,8 +36,8 @@ export function Group({ cluster, name }) {
       actions: canOperate() && h('button', { type: 'button', disabled: !live.value, onClick: () => setResetting(true) }, 'Reset offsets'),
     },
     h(Loaded, { live }, (group) => [
-      h(Problems, { cluster, type: 'group', name, version: group.partitions.filter((each) => each.failure).length }),
-      h(Summary, { group }),
+      h(Problems, { cluster, type: 'group', name, version: failures }),
+      h(Summary, { group, status: statusOf(group) }),
       h(Failures, { group, onSkipped: live.reload }),
       h(GroupProgress, { group, hasBacklog: group.lag > 0 && statusOf(group).tone !== 'good' }),
       h(Section, { title: 'Members' }, h(Members, { group })),
@@ -65,16 +68,10 @@ function countActive(members) {
   return members.filter((member) => member.active).length;
 }
 
-function statusOf({ members, partitions, lag, lag_ms: lagMs }) {
-  return partitions.some((each) => each.failure)
-    ? { tone: 'error', text: 'Blocked' }
-    : groupStatus({ active_members: countActive(members), lag, lag_ms: lagMs, recent_lags: [] });
-}
-
-function Summary({ group }) {
+function Summary({ group, status }) {
   return h(Stats, {
     stats: [
-      ['Status', h(Badge, statusOf(group))],
+      ['Status', h(Badge, status)],
       ['Lag', number(group.lag), group.lag === 1 ? 'event' : 'events'],
       ['Behind by', age(group.lag_ms)],
       ['Active members', countActive(group.members), group.state === 'balancing' && 'rebalancing'],

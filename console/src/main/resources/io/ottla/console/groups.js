@@ -1,44 +1,40 @@
-/** Consumer group lists, with active groups first and then by descending lag. */
+/** Consumer group lists, with the most urgent groups first. */
 
 import { getAll } from './api.js';
 import { age, number } from './format.js';
 import { useLive } from './live.js';
 import { h } from './preact.js';
-import { Problems } from './problems.js';
+import { Problems, useProblemCodes } from './problems.js';
 import { link, useRoute } from './route.js';
 import { clusterColumn, Table } from './table.js';
 import { Badge, Loaded, QueryCheckbox, View } from './ui.js';
 
-/** A group is behind once its oldest uncommitted event is this old. Age is used instead of a count because topics differ in throughput. */
-const BEHIND_MS = 60_000;
-
 /**
  * Returns the status badge of a group.
  *
- * @param {{active_members: number, lag: ?number, lag_ms: ?number, recent_lags: !Array<number>}} group
+ * @param {{problem: ?string, active_members: number, lag: ?number, recent_lags: !Array<number>}} group see `useProblemCodes` for `problem`
  * @return {{tone: string, text: string}}
  */
-export function groupStatus({ active_members: members, lag, lag_ms: lagMs, recent_lags: recent }) {
+export function groupStatus({ problem, active_members: members, lag, recent_lags: recent }) {
+  if (problem === 'group_blocked') {
+    return { tone: 'error', text: 'Blocked' };
+  }
   if (members === 0) {
     return { tone: 'idle', text: 'No consumers' };
   }
-  if (lag === 0) {
-    return { tone: 'good', text: 'Keeping up' };
+  if (problem === 'group_lagging') {
+    const growth = lag - (recent[Math.floor(recent.length / 2)] ?? lag);
+    return { tone: 'warning', text: growth > 0 ? 'Falling behind' : growth < 0 ? 'Catching up' : 'Behind' };
   }
-  if (lag === null || lagMs === null) {
-    return { tone: 'idle', text: 'Reading' };
-  }
-  if (lagMs < BEHIND_MS) {
-    return { tone: 'good', text: 'Keeping up' };
-  }
-  const growth = lag - (recent[Math.floor(recent.length / 2)] ?? lag);
-  return { tone: 'warning', text: growth > 0 ? 'Falling behind' : growth < 0 ? 'Catching up' : 'Behind' };
+  return problem === null ? { tone: 'good', text: 'Keeping up' } : { tone: 'idle', text: 'Reading' };
 }
 
-/** Sorts groups by urgency: lagging groups, then other active groups, then groups without consumers. */
-export function byUrgency(groups) {
-  const rank = (group) => (group.active_members === 0 ? 2 : groupStatus(group).tone === 'warning' ? 0 : 1);
-  return [...groups].sort((one, other) => rank(one) - rank(other) || other.lag - one.lag);
+/** Adds its `problem` to each group, and sorts them: blocked groups, lagging ones, other active ones, and those without consumers. */
+export function byUrgency(groups, problemOf) {
+  const rank = (group) => ({ error: 0, warning: 1 })[groupStatus(group).tone] ?? (group.active_members > 0 ? 2 : 3);
+  return groups
+    .map((group) => ({ ...group, problem: problemOf(group.cluster, group.group) }))
+    .sort((one, other) => rank(one) - rank(other) || other.lag - one.lag);
 }
 
 /** A sparkline of the recent lag, on a zero-based scale. */
@@ -106,13 +102,14 @@ export function Groups() {
 export function GroupList({ cluster, topic = '' }) {
   const { all = '' } = useRoute().query;
   const live = useLive((signal) => getAll('/group', 'groups', { cluster, topic, all, view: 'summary' }, signal), [cluster, topic, all]);
+  const problemOf = useProblemCodes({ cluster, type: 'group' });
   return h(Loaded, { live }, ({ groups }) =>
     h(
       Table,
       {
         label: 'Groups',
         columns: [...GROUP_COLUMNS, ...DETAILS.filter(({ name }) => !topic || name !== 'topics'), ...clusterColumn(groups)],
-        rows: byUrgency(groups),
+        rows: byUrgency(groups, problemOf),
         keyOf: (group) => `${group.cluster}/${group.group}`,
         search: (group) => `${group.group} ${group.topics.join(' ')}`,
         empty: topic ? 'No consumer groups.' : 'No consumer groups yet. A group is created when its first consumer joins.',

@@ -3,19 +3,16 @@
 import { get, getAll, pathOf, sendJson, urlOf } from './api.js';
 import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
-import { duration, labelOf, msSince, number, timeToSecond } from './format.js';
+import { duration, labelOf, number, timeToSecond } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
-import { Problems } from './problems.js';
+import { Problems, useProblemCodes } from './problems.js';
 import { link, navigate } from './route.js';
 import { clusterColumn, Rows, Table } from './table.js';
 import { Badge, CopyButton, Loaded, PropertyCard, RelativeTime, Section, Stats, View } from './ui.js';
 
 const RESOURCE = 'incoming-webhook';
-
-/** A rejection affects the status for this long, unless a later request is accepted. */
-const REJECTION_PERIOD_MS = 3_600_000;
 
 const VERIFICATIONS = [
   { value: 'standard_webhooks', label: 'Standard Webhooks' },
@@ -37,19 +34,16 @@ const TOPIC_FIELD = { name: 'topic', label: 'Topic', input: { required: true } }
 
 const verificationOf = (webhook) => labelOf(VERIFICATIONS, webhook.verification);
 
-function isRejecting(webhook) {
-  const sinceRejectionMs = msSince(webhook.recent_rejections[0]?.at) ?? Infinity;
-  return sinceRejectionMs < Math.min(REJECTION_PERIOD_MS, msSince(webhook.last_accepted_at) ?? Infinity);
-}
+const STATUS_BY_PROBLEM = {
+  no_topic: { tone: 'error', text: 'Topic missing' },
+  rejecting_requests: { tone: 'warning', text: 'Rejecting' },
+  not_checked: { tone: 'idle', text: 'Not checked' },
+};
 
-function statusOf(webhook) {
-  if (!webhook.topic_exists) {
-    return { tone: 'error', text: 'Topic missing' };
-  }
-  if (isRejecting(webhook)) {
-    return { tone: 'warning', text: 'Rejecting' };
-  }
-  return webhook.last_accepted_at ? { tone: 'good', text: 'Healthy' } : { tone: 'idle', text: 'Idle' };
+/** `problemOf` is the result of `useProblemCodes`. */
+function statusOf({ cluster, name, last_accepted_at: lastAcceptedAt }, problemOf) {
+  const withoutProblem = lastAcceptedAt ? { tone: 'good', text: 'Healthy' } : { tone: 'idle', text: 'Idle' };
+  return STATUS_BY_PROBLEM[problemOf(cluster, name)] ?? withoutProblem;
 }
 
 function useIncomingWebhooks(intervalMs) {
@@ -132,13 +126,14 @@ function changeButtons(commands, webhook) {
 /** Lists all incoming webhooks. */
 export function IncomingWebhooks() {
   const live = useIncomingWebhooks(5000);
+  const problemOf = useProblemCodes({ type: 'incoming_webhook' });
   const columns = [
     {
       name: 'webhook',
       value: (webhook) => webhook.name,
       show: (webhook) => h('a', { href: link(['incoming', webhook.cluster, webhook.name]) }, webhook.name),
     },
-    { name: 'status', value: (webhook) => statusOf(webhook).text, show: (webhook) => h(Badge, statusOf(webhook)) },
+    { name: 'status', value: (webhook) => statusOf(webhook, problemOf).text, show: (webhook) => h(Badge, statusOf(webhook, problemOf)) },
     { name: 'verification', isMinor: true, value: verificationOf },
     { name: 'topic', isMinor: true, value: (webhook) => webhook.topic },
     ...['accepted', 'rejected'].map((name) => ({
@@ -155,7 +150,7 @@ export function IncomingWebhooks() {
       columns: [...columns, ...clusterColumn(rows)],
       rows,
       keyOf: (webhook) => `${webhook.cluster}/${webhook.name}`,
-      search: (webhook) => `${webhook.name} ${webhook.topic} ${statusOf(webhook).text}`,
+      search: (webhook) => `${webhook.name} ${webhook.topic} ${statusOf(webhook, problemOf).text}`,
       empty: 'No incoming webhooks yet. With one, a provider such as Stripe or GitHub posts directly into a topic.',
     }),
   );
@@ -166,6 +161,8 @@ export function IncomingWebhook({ cluster, name }) {
   const live = useLive((signal) => get(pathOf(RESOURCE, name), { cluster }, signal), [], 2000);
   const commands = useCommands(live.reload);
   const webhook = live.value;
+  const version = webhook && [webhook.topic_exists, webhook.accepted, webhook.rejected].join();
+  const problemOf = useProblemCodes({ cluster, type: 'incoming_webhook', name }, version);
   const deletion = {
     noun: 'incoming webhook',
     name,
@@ -178,12 +175,12 @@ export function IncomingWebhook({ cluster, name }) {
     View,
     {
       title: `Incoming webhook ${name}`,
-      status: webhook && h(Badge, statusOf(webhook)),
+      status: webhook && h(Badge, statusOf(webhook, problemOf)),
       actions: webhook && canOperate() && changeButtons(commands, webhook),
     },
     commands.output,
     h(Loaded, { live }, () => [
-      h(Problems, { cluster, type: 'incoming_webhook', name, version: statusOf(webhook).text }),
+      h(Problems, { cluster, type: 'incoming_webhook', name, version }),
       h(Stats, {
         stats: [
           ['Accepted', number(webhook.accepted)],

@@ -10,7 +10,7 @@ import { byUrgency, GROUP_COLUMNS } from './groups.js';
 import { useAction, useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h, useState } from './preact.js';
-import { Problems } from './problems.js';
+import { Problems, useProblemCodes } from './problems.js';
 import { QuarantinedDirectories } from './quarantine.js';
 import { backlogOf, useQueueHealth, withQueueLag } from './queue-health.js';
 import { QUEUE_COLUMNS } from './queues.js';
@@ -35,7 +35,7 @@ export function Overview() {
     async (signal) => (await getAll('/topic', 'topics', { view: 'summary' }, signal)).topics.filter((topic) => !topic.internal),
     [],
   );
-  const groups = useLive(async (signal) => byUrgency((await getAll('/group', 'groups', { view: 'summary' }, signal)).groups), []);
+  const groups = useLive(async (signal) => (await getAll('/group', 'groups', { view: 'summary' }, signal)).groups, []);
   const queueHealth = useQueueHealth();
   const create = (resource, kind) =>
     canOperate() && h('button', { type: 'button', class: kind, onClick: () => setDialog(resource) }, `Create a ${resource}`);
@@ -62,6 +62,7 @@ export function Overview() {
 }
 
 function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0, backlog: 0 } }) {
+  const problemOf = useProblemCodes({ type: 'group' });
   if (topics.length === 0) {
     return !needsFirstEvent(topics) && h('p', { class: 'empty' }, 'No topics yet.');
   }
@@ -97,7 +98,9 @@ function Activity({ clusters, topics, groups, queues = [], webhooks = { total: 0
         Section,
         { title: 'Consumer groups', actions: h('a', { href: link(['groups']) }, 'All groups') },
         h(Loaded, { live: groups }, (all) =>
-          all.length > 0 ? top('Slowest groups', GROUP_COLUMNS, all) : h('p', { class: 'empty' }, 'No consumer groups yet.'),
+          all.length > 0
+            ? top('Slowest groups', GROUP_COLUMNS, byUrgency(all, problemOf))
+            : h('p', { class: 'empty' }, 'No consumer groups yet.'),
         ),
       ),
       h(

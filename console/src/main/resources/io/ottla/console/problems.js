@@ -65,6 +65,21 @@ function useProblems({ cluster, type, name }, version = null) {
 }
 
 /**
+ * Polls the problems of one type of resource, for status badges; see `useProblems`.
+ *
+ * @return {function(string, string): ?string} maps a cluster and a name to the code of that resource's most urgent problem. If none is
+ *   listed, that is null for a complete list, and otherwise `not_checked`
+ */
+export function useProblemCodes(scope, version = null) {
+  const { value, problem: failure } = useProblems(scope, version);
+  const problems = (!failure && value?.problems) || [];
+  const isComplete = !failure && value?.total === problems.length && problems.every(({ code }) => code !== 'not_checked');
+  return (cluster, name) =>
+    problems.find(({ resource }) => resource.type === scope.type && resource.cluster === cluster && resource.name === name)?.code ??
+    (isComplete ? null : 'not_checked');
+}
+
+/**
  * Lists the problems of some resources; see `useProblems`.
  *
  * @param {{cluster: (string|undefined), type: (string|undefined), name: (string|undefined), version: ?, healthyText: (string|undefined)}}

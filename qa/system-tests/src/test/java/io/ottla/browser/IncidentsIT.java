@@ -50,7 +50,10 @@ class IncidentsIT {
     assertThat(console.dialog()).containsText("has failed on offset 2 of checkouts, partition 1");
     assertThat(console.button("Skip this event")).isDisabled();
 
+    console.open("groups");
+    assertThat(console.rows("Groups").first()).containsText("paymentsBlocked");
     console.open("");
+    assertThat(console.rows("Slowest groups").first()).containsText("paymentsBlocked");
     console.problem(problem).click();
     assertThat(console.stat("Status")).hasText("Blocked");
     assertThat(console.text("the amount is not a number: \"twelve\"")).isVisible();
