@@ -1653,14 +1653,15 @@ paths:
               examples:
                 event:
                   summary: One event
-                  value: {topic: liked, partition: 2, offset: 0, timestamp: 1797613193783, committed: true}
+                  value: {topic: liked, cluster: c1, partition: 2, offset: 0, timestamp: 1797613193783, committed: true}
                 events:
                   summary: A list of events
-                  value: {topic: liked, committed: true, events: [{partition: 1, offset: 0}, {partition: 0, offset: 0}]}
+                  value: {topic: liked, cluster: c1, committed: true, events: [{partition: 1, offset: 0}, {partition: 0, offset: 0}]}
                 partitions:
                   summary: NDJSON, an array, or results=partitions
                   value:
                     topic: liked
+                    cluster: c1
                     committed: true
                     count: 2
                     partitions: {'0': {first_offset: 1, last_offset: 1, count: 1}, '1': {first_offset: 1, last_offset: 1, count: 1}}
