@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -33,6 +34,7 @@ import picocli.CommandLine;
  * Enforces {@code docs/stability.md}: everything has a level, and nothing that was stable in the
  * latest final release has changed incompatibly.
  */
+@Tag("merge")
 class StabilityTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Surface SURFACE = new Surface();

@@ -31,6 +31,7 @@ import tools.jackson.databind.JsonNode;
  * A reader does not poll while its topic is deleted and then restored or recreated. New events
  * reuse the offsets that it has read, and it must not skip them.
  */
+@Tag("merge")
 class ReusedOffsetsTest {
   private static InProcessServer server;
 
@@ -74,7 +75,6 @@ class ReusedOffsetsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  @Tag("merge")
   void kafkaMemberReturnsToTheRestoredOffsets(String protocol) throws Exception {
     String topic = "restored-" + protocol;
     create(topic);
@@ -99,7 +99,6 @@ class ReusedOffsetsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  @Tag("merge")
   void kafkaMemberReadsARecreatedTopicFromItsStart(String protocol) throws Exception {
     String topic = "recreated-" + protocol;
     create(topic);
@@ -118,7 +117,6 @@ class ReusedOffsetsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
-  @Tag("merge")
   void kafkaMemberWithoutACommitSkipsNothing(String protocol) throws Exception {
     String topic = "uncommitted-" + protocol;
     create(topic);
@@ -146,7 +144,6 @@ class ReusedOffsetsTest {
   /** The restored topic does not start at offset 0, to which a commit would be out of range. */
   @ParameterizedTest
   @CsvSource({"classic, true", "consumer, true", "classic, false", "consumer, false"})
-  @Tag("merge")
   void kafkaMemberThatNoBackupKnowsSkipsNothing(String protocol, boolean isRestored)
       throws Exception {
     String topic = "later-" + protocol + "-" + isRestored;
@@ -209,7 +206,6 @@ class ReusedOffsetsTest {
   }
 
   @Test
-  @Tag("merge")
   void kafkaMemberWithoutACommitGetsOneInARestoredCluster(@TempDir Path directory)
       throws Exception {
     create("replaced");

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Clients that have seen writes after a restore point keep running while it is restored. */
+@Tag("merge")
 class SurvivingClientsTest {
   private static InProcessServer server;
 

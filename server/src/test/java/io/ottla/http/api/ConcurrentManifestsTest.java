@@ -15,6 +15,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Tests that the instances of an application can all apply its manifest as they start. */
+@Tag("merge")
 class ConcurrentManifestsTest {
   private static final JsonMapper MAPPER = new JsonMapper();
   private static final int INSTANCES = 6;
@@ -61,7 +62,6 @@ class ConcurrentManifestsTest {
   }
 
   @Test
-  @Tag("merge")
   void allInstancesSucceedOnDifferentNodes() throws Exception {
     InstantSource clock = InstantSource.system();
     try (var nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {

@@ -17,12 +17,14 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 
 /** Tests that {@code openapi.yaml} follows {@code docs/api-conventions.md}. */
+@Tag("merge")
 class ApiConventionsTest {
   /**
    * Lists that clients cannot grow: those of nodes, backups and the latest restores, and a sample.

@@ -43,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -198,6 +199,7 @@ class IdentityProviderTest {
   }
 
   @Test
+  @Tag("merge")
   void cacheDoesNotRetainMoreClaimsThanFitIntoItsMemory() throws Exception {
     // The objects of each token need more than 200 kB, so the cache cannot hold all of them.
     JWTClaimsSet.Builder claims =

@@ -26,6 +26,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Compares random paginated searches with a reference model, while the logs are appended to,
  * trimmed and compacted.
  */
+@Tag("merge")
 class RandomSearchTest {
   private static final List<String> KEYS = List.of("", "a", "ab", "key", "\u00ff\u0000");
   private static final List<String> FRAGMENTS =
