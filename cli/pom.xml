@@ -23,6 +23,8 @@
     <!-- Help and shell completion read the options of demo, bench and torture. -->
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-tools</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>io.ottla</groupId><artifactId>ottla-testkit</artifactId><scope>runtime</scope></dependency>
+    <!-- Only tests use it directly, but the test scope would remove it from the libraries of the server. -->
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId><scope>runtime</scope></dependency>
 
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
