@@ -45,7 +45,7 @@ final class QueueChecks {
     for (ServedQueue queue : ServedQueue.batched(queues)) {
       ServiceResult<QueueCounts> counts = queue.counts();
       if (counts instanceof ServiceResult.Rejected<?> && mayWait && isComplete) {
-        counts = queue.awaitReady().then(ServedQueue::counts);
+        counts = queue.awaitLeaders(ServedQueue::counts);
       }
       WebhookState state = states.getOrDefault(queue.queue().id(), WebhookState.SENDING);
       Optional<List<HealthProblem>> found =

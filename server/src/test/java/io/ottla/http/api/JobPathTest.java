@@ -8,6 +8,9 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.membership.PeerServices;
+import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
@@ -61,6 +64,9 @@ class JobPathTest {
   private final String name = "q-" + UUID.randomUUID();
   private final AtomicLong leaderQueries = new AtomicLong();
 
+  /** The number of the query that fails as it does after a leader change, from 1; 0 for none. */
+  private long rejectedQuery;
+
   @BeforeAll
   static void startNodes() throws Exception {
     nodes = EmbeddedNodes.bootstrapWithStableLeaders(directory, Build.CURRENT);
@@ -104,6 +110,20 @@ class JobPathTest {
         .isLessThan((long) (3 * jobs));
     // At most one request in eight looks for the next partition, in each of two remote groups.
     assertThat(cost.queries()).isLessThan((long) (jobs / 4));
+  }
+
+  @Test
+  void descriptionSurvivesALeaderChangeDuringAnyOfItsQueries() throws Exception {
+    createQueue(1, 5);
+
+    do {
+      leaderQueries.set(0);
+      rejectedQuery++;
+      QueueJson description = QueueJson.of(nodes.services(1), Permissions.ALL, queueOn(1), false);
+
+      assertThat(description.topics()).containsExactly(name);
+    } while (leaderQueries.get() >= rejectedQuery);
+    assertThat(rejectedQuery).isGreaterThan(2);
   }
 
   @Test
@@ -234,10 +254,10 @@ class JobPathTest {
     return intercept(
         DataGroup.class,
         group,
-        (method, result) -> {
-          leaderQueries.addAndGet(method.equals("queryLeader") ? 1 : 0);
-          return result;
-        });
+        (method, result) ->
+            method.equals("queryLeader") && leaderQueries.incrementAndGet() == rejectedQuery
+                ? ServiceResult.rejected(ErrorCode.NO_LEADER, "the leader has changed")
+                : result);
   }
 
   /**

@@ -66,7 +66,7 @@ public record FailuresJson(
   }
 
   public static FailuresJson of(ServedQueue queue) throws ProblemException {
-    List<Failures> byPartition = orProblem(queue.failures());
+    List<Failures> byPartition = orProblem(queue.awaitLeaders(ServedQueue::failures));
     List<FailureJson> recent = new ArrayList<>();
     List<BlockingJson> blocking = new ArrayList<>();
     List<Map.Entry<QueuePartition, FilterError>> filterErrors = new ArrayList<>();

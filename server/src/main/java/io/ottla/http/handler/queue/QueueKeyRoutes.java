@@ -69,7 +69,7 @@ public final class QueueKeyRoutes {
   static List<BlockedKeyJson> blockedKeys(
       Services services, Permissions permissions, ServedQueue queue) throws ProblemException {
     List<BlockedKeyJson> keys = new ArrayList<>();
-    for (KeyBacklog backlog : orProblem(ScannedQueues.largestBacklogs(queue))) {
+    for (KeyBacklog backlog : orProblem(queue.awaitLeaders(ScannedQueues::largestBacklogs))) {
       Optional<byte[]> key =
           services
               .queues(permissions, Action.CONSUME)

@@ -17,6 +17,7 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -90,11 +91,11 @@ public final class QueueRoutes {
     public static QueueJson of(
         Services services, Permissions permissions, ServedQueue servedQueue, boolean isChange)
         throws ProblemException {
-      Queue queue = orProblem(servedQueue.awaitReady()).queue();
+      Queue queue = servedQueue.queue();
       QueueSettings settings = queue.settings();
-      QueueCounts counts = orProblem(servedQueue.totalCounts());
+      QueueCounts counts = orProblem(servedQueue.awaitLeaders(ServedQueue::totalCounts));
       FailuresJson failures = FailuresJson.of(servedQueue);
-      LastSeen lastSeen = orProblem(servedQueue.lastSeen());
+      LastSeen lastSeen = orProblem(servedQueue.awaitLeaders(ServedQueue::lastSeen));
       return new QueueJson(
           queue.name(),
           servedQueue.cluster().name(),
@@ -149,7 +150,7 @@ public final class QueueRoutes {
       boolean stalled,
       Optional<Instant> oldestAt) {
     static CountsJson of(ServedQueue queue) throws ProblemException {
-      return of(queue, orProblem(queue.counts()));
+      return of(queue, orProblem(queue.awaitLeaders(ServedQueue::counts)));
     }
 
     static CountsJson of(ServedQueue queue, QueueCounts counts) {
@@ -206,7 +207,14 @@ public final class QueueRoutes {
     String name = fields.requiredText("name");
     List<String> topics = parseTopics(fields);
     QueueSettings settings = parseSettingsUpdate(fields).apply(defaults);
-    return orProblem(queues.create(fields.text("cluster"), name, topics, settings, webhook));
+    return awaitSaved(queues.create(fields.text("cluster"), name, topics, settings, webhook));
+  }
+
+  /** Waits until a changed queue can be described. Otherwise the error says that it was saved. */
+  public static ServedQueue awaitSaved(ServiceResult<ServedQueue> change) throws ProblemException {
+    ServedQueue saved = orProblem(change);
+    String context = saved.queue().name() + " was saved, but not all of its partitions are ready";
+    return orProblem(saved.awaitReady().mapError(error -> error.withContext(context)));
   }
 
   /**
@@ -354,7 +362,7 @@ public final class QueueRoutes {
         fields.has("topics")
             ? queues.alter(queue, parseTopics(fields), change, isForced)
             : queues.alter(queue, change);
-    return Reply.json(200, QueueJson.of(services, request.permissions(), orProblem(result), true));
+    return Reply.json(200, QueueJson.of(services, request.permissions(), awaitSaved(result), true));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {

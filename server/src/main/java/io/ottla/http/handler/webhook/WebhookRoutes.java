@@ -311,7 +311,7 @@ public final class WebhookRoutes {
         fields.has("topics")
             ? managedQueues(request).alter(queue, QueueRoutes.parseTopics(fields), change, isForced)
             : managedQueues(request).alter(queue, change);
-    return Reply.json(200, toJson(request, orProblem(result), true));
+    return Reply.json(200, toJson(request, QueueRoutes.awaitSaved(result), true));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {

@@ -86,10 +86,7 @@ final class WebhookSummary {
   }
 
   private static QueueCounts countsOf(ServedQueue webhook) throws ProblemException {
-    Optional<QueueCounts> counts = webhook.counts().toOptional();
-    return counts.isPresent()
-        ? counts.get()
-        : orProblem(webhook.awaitReady().then(ServedQueue::counts));
+    return orProblem(webhook.awaitLeaders(ServedQueue::counts));
   }
 
   private static long backlogOf(QueueCounts counts) {
