@@ -41,7 +41,7 @@ def work_queue():
     queue = queues.get_queue("python-jobs", cluster="python")
     assert (queue.accepted, queue.dead) == (1, 1), queue
     selection = ottla.JobSelection(all=True)
-    assert queues.redrive_dead_letters("python-jobs", cluster="python", dead_letter_selection=selection).count == 1
+    assert queues.redrive_dead_letters("python-jobs", cluster="python", job_selection=selection).count == 1
 
 
 def create_topic_with_settings():
