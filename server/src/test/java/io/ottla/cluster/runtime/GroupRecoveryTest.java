@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.directory.identity.ClusterFile.RecoveryState;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -21,6 +22,7 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.verification.CheckCluster;
 import io.ottla.service.admin.verification.ClusterCheck;
+import io.ottla.state.metadata.Rollback;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -216,6 +218,23 @@ class GroupRecoveryTest {
     return files;
   }
 
+  /** Omits the path, and what a repeated run changes: it records a rollback with a new id. */
+  private String normalizedClusterFile(Path data) throws IOException {
+    var file = ((ReadResult.Intact) new ClusterFiles(disk, List.of(data)).read("c1")).file();
+    var recovery = file.recoveryState().orElse(new RecoveryState(false, 0, List.of()));
+    List<Integer> rolledBack =
+        recovery.rollbacks().stream().map(Rollback::group).distinct().toList();
+    return List.<Object>of(
+            file.state(),
+            file.identity(),
+            file.brokers(),
+            recovery.isPending(),
+            recovery.skippedTo(),
+            rolledBack)
+        .toString()
+        .replace(data.toRealPath().toString(), "<data>");
+  }
+
   /**
    * Returns fingerprints of the cluster's files that are comparable between runs. Timestamps are
    * removed from quarantine directory names. Ack watermarks are compared by value, because each
@@ -228,6 +247,8 @@ class GroupRecoveryTest {
         .forEach(
             (path, fingerprint) ->
                 files.put(path.replaceAll("-\\d{8}T\\d{6}Z-", "-then-"), fingerprint));
+    files.remove("cluster.copy");
+    files.put("cluster.json", normalizedClusterFile(data));
     for (int broker = 1; broker <= 3; broker++) {
       List<String> watermarks = new ArrayList<>();
       for (int group = 0; group <= 3; group++) {
