@@ -38,7 +38,7 @@ class FullIdWindowTest {
   private static final int BATCHES = 46;
 
   /** Enough for 400,000 ids per data group, which exceed 8 MiB even when compressed. */
-  private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(1200L << 20);
+  private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(1300L << 20);
 
   /** The oldest batch whose ids are certain to be retained. */
   private static final int OLD_BATCH = BATCHES - 34;
@@ -55,7 +55,8 @@ class FullIdWindowTest {
     nodes = EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock);
     nodes.createCluster("c1");
     api = nodes.api(nodes.addNode(directory, MemoryBudget.ofHeap(8L << 30)));
-    send("POST", "/topic", "{'name':'t','partitions':1,'min_id_window_ms':1000}");
+    var created = send("POST", "/topic", "{'name':'t','partitions':1,'min_id_window_ms':1000}");
+    assertThat(created.status()).as(created.text()).isIn(201, 409);
     for (int batch = 0; batch < BATCHES; batch++) {
       assertStoredOnce("t", batch);
     }
@@ -138,7 +139,9 @@ class FullIdWindowTest {
         IntStream.range(end - BATCH_EVENTS, end)
             .mapToObj(i -> "{'id':'" + i + "','value':" + i + "}")
             .collect(Collectors.joining(",", "[", "]"));
-    assertThat(send("POST", "/events?topic=" + topic, events).json().findValuesAsString("last"))
+    Api.Response response = send("POST", "/events?topic=" + topic, events);
+    assertThat(response.json().findValuesAsString("last_offset"))
+        .as(response::text)
         .containsExactly(String.valueOf(end - 1));
   }
 
