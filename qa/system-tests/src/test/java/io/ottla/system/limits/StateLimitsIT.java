@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
@@ -65,6 +66,10 @@ class StateLimitsIT {
           StateKind.CONSUMERS,
           StateKind.QUEUES);
 
+  /** Six minutes after these are full, idle producers expire to make way for new ones. */
+  private static final List<StateKind> FILLED_LAST =
+      List.of(StateKind.HTTP_PRODUCER_STATE, StateKind.PRODUCERS);
+
   private final Map<StateKind, AtomicInteger> stepCounts = new EnumMap<>(StateKind.class);
 
   @AutoClose("shutdownNow")
@@ -90,6 +95,7 @@ class StateLimitsIT {
   List<StateKind> kinds() {
     return Stream.concat(FILLED_FIRST.stream(), List.of(StateKind.values()).reversed().stream())
         .distinct()
+        .sorted(Comparator.comparingInt(FILLED_LAST::indexOf))
         .filter(kind -> kind.name().matches(System.getProperty("ottla.kinds", ".*")))
         .toList();
   }
