@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -67,12 +68,12 @@ class StallLoggingTest {
         RaftBroker.start(
             config, _ -> new RegisterState(config.disk(), directory, 0), (_, _, _) -> {});
     try {
-      await().until(() -> !lines("not catching up").isEmpty());
+      await().until(() -> !lines("not catching up", "voter=3 ").isEmpty());
     } finally {
       voter.crash();
     }
 
-    assertThat(lines("catch"))
+    assertThat(lines("catch", "voter=3 "))
         .isNotEmpty()
         .allSatisfy(
             line ->
@@ -107,10 +108,13 @@ class StallLoggingTest {
     assertThat(lines("task=work")).containsExactly("task stalled: broker=1 task=work progress=7");
   }
 
-  private List<String> lines(String text) {
+  /**
+   * Returns the lines with all these texts. Brokers of earlier tests may still write to the log.
+   */
+  private List<String> lines(String... texts) {
     return appender.list.stream()
         .map(ILoggingEvent::getFormattedMessage)
-        .filter(line -> line.contains(text))
+        .filter(line -> Stream.of(texts).allMatch(line::contains))
         .toList();
   }
 }
