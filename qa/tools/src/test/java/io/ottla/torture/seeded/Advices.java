@@ -246,10 +246,10 @@ final class Advices {
     @Advice.OnMethodExit
     static void exit(
         @Advice.Argument(value = 0, typing = Typing.DYNAMIC) Object draft,
-        @Advice.Argument(2) Cursor cursor,
-        @Advice.Argument(value = 3, typing = Typing.DYNAMIC) Object topics,
-        @Advice.Argument(value = 4, typing = Typing.DYNAMIC) Object bounds,
-        @Advice.Argument(5) long nowMs,
+        @Advice.Argument(3) Cursor cursor,
+        @Advice.Argument(value = 4, typing = Typing.DYNAMIC) Object topics,
+        @Advice.Argument(value = 5, typing = Typing.DYNAMIC) Object bounds,
+        @Advice.Argument(6) long nowMs,
         @Advice.Return(readOnly = false) Optional<?> error) {
       error = Mutations.commitWithoutOwnership(error, draft, cursor, topics, bounds, nowMs);
     }
@@ -264,14 +264,14 @@ final class Advices {
 
   static final class DropRecord {
     @Advice.OnMethodEnter
-    static void enter(@Advice.Argument(value = 2, readOnly = false) List<StoredRecord> records) {
+    static void enter(@Advice.Argument(value = 3, readOnly = false) List<StoredRecord> records) {
       records = Mutations.dropRecord(records);
     }
   }
 
   static final class DuplicateRecord {
     @Advice.OnMethodEnter
-    static void enter(@Advice.Argument(value = 2, readOnly = false) List<StoredRecord> records) {
+    static void enter(@Advice.Argument(value = 3, readOnly = false) List<StoredRecord> records) {
       records = Mutations.duplicateRecord(records);
     }
   }

@@ -13,8 +13,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongUnaryOperator;
+import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.agent.builder.AgentBuilder;
 import net.bytebuddy.asm.Advice;
+import net.bytebuddy.asm.AsmVisitorWrapper;
 import net.bytebuddy.description.method.MethodDescription;
 import net.bytebuddy.description.type.TypeDescription;
 import net.bytebuddy.dynamic.ClassFileLocator;
@@ -57,7 +59,7 @@ public final class BugAgent {
 
   /** Installs a bug that only changes code, not files on disk. */
   static void install(SeededBug bug, Instrumentation inst) {
-    ElementMatcher<MethodDescription> append = named("append").and(takesArguments(3));
+    ElementMatcher<MethodDescription> append = named("append").and(takesArguments(4));
     switch (bug) {
       case BATCH_DROPPED ->
           advise(inst, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatch.class);
@@ -306,20 +308,25 @@ public final class BugAgent {
       String className,
       ElementMatcher<? super MethodDescription> method,
       Class<?> advice) {
-    // Byte Buddy ignores a matcher that matches nothing, so check for renamed targets up front.
-    // The type pool does not load the class, and throws if it does not exist.
-    TypeDescription target = TypePool.Default.ofSystemLoader().describe(className).resolve();
+    // Byte Buddy ignores a matcher that matches nothing, and the JVM ignores a transformer that
+    // throws. So check the target and apply the advice to a copy up front. The type pool does not
+    // load the class, and throws if it does not exist.
+    TypePool types = TypePool.Default.ofSystemLoader();
+    TypeDescription target = types.describe(className).resolve();
     if (target.getDeclaredMethods().filter(method).isEmpty()) {
       throw new IllegalStateException("no method of " + className + " matches " + method);
     }
     ClassFileLocator locator = ClassFileLocator.ForClassLoader.of(advice.getClassLoader());
+    AsmVisitorWrapper visitor = Advice.to(advice, locator).on(method);
+    new ByteBuddy()
+        .decorate(target, ClassFileLocator.ForClassLoader.ofSystemLoader())
+        .visit(visitor)
+        .make(types);
     new AgentBuilder.Default()
         .disableClassFormatChanges()
         .with(AgentBuilder.Listener.StreamWriting.toSystemOut().withErrorsOnly())
         .type(named(className))
-        .transform(
-            (builder, type, loader, module, domain) ->
-                builder.visit(Advice.to(advice, locator).on(method)))
+        .transform((builder, type, loader, module, domain) -> builder.visit(visitor))
         .installOn(inst);
   }
 
