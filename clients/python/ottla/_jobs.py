@@ -18,12 +18,12 @@ _Selection = _Selector | Sequence[Event | Position]
 
 @dataclass(frozen=True)
 class JobDescription(Event):
-    """An event as one queue sees it. Stability: experimental."""
+    """An event with its state in one queue. Stability: experimental."""
 
     state: JobState | Literal["cancelled", "finished"] | str
     #: The number of attempts so far.
     delivery: int
-    #: The current due time of a waiting job. The header `ottla-due` has the one that it was published with.
+    #: The current due time of a waiting job. The header `ottla-due` has the original due time.
     due_at: datetime | None
     lease_expires_at: datetime | None
     last_error: str | None
@@ -34,7 +34,7 @@ class JobDescription(Event):
 class AsyncJobs:
     """Inspects and changes the jobs of queues and webhooks. Thread-safe. See docs/queues.md.
 
-    The argument `jobs` is an id, which selects all pending and dead jobs that were published with it, an event, a position, or
+    The argument `jobs` is an id, which selects all pending and dead jobs with that id, an event, a position, or
     `JobConditions`. A change also takes a list of events or positions, and with `dry_run` only counts the jobs.
 
     An id or position that matches nothing fails with `job_not_found`, and its change in flight with `job_not_waiting`. A change by
@@ -97,7 +97,7 @@ class AsyncJobs:
 
     async def backfill(self, queue: str) -> int:
         """Delivers the events that match the queue's filter, and that its earlier filters have skipped. Returns their number."""
-        # Space becomes free as the earlier pages are delivered.
+        # Retried at the limit, because delivery of the previous pages frees memory.
         request = Request("POST", self._transport.path("queue", queue, "backfill"), has("count"), retried_code="too_many_queues")
         total = 0
         while True:
@@ -128,7 +128,7 @@ class AsyncJobs:
             return total
         else:
             selector = {"events": [selector_fields(job) for job in jobs]}
-        # A repeated redrive or discard could reach a job that has failed again in between.
+        # A repeated redrive or discard could affect a job that has failed again since the first attempt.
         send = self._transport.call_once if action in ("redrive", "discard") else self._transport.call
         cursor = None
         while True:
