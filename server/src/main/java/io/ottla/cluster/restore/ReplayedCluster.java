@@ -2,12 +2,14 @@ package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.state.datagroup.DataGroupStateMachine;
+import io.ottla.state.datagroup.OutboxEraser;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.BackupPeriod;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Erasure;
+import io.ottla.state.metadata.ErasureTable;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
@@ -87,14 +89,15 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
               .collect(Collectors.toSet()),
           _ -> scope,
           progress);
-      deliverOutboxes(replay);
+      ErasureTable erasures = replay.metadata().view().erasures();
+      deliverOutboxes(replay, erasures);
       List<OpenTransaction> undecided =
           replay.dataGroupNumbers().stream()
               .map(group -> replay.dataGroup(group).transactions().openTransactions())
               .flatMap(open -> open.all().stream())
               .toList();
       replay.fenceTransactionalIds();
-      deliverOutboxes(replay);
+      deliverOutboxes(replay, erasures);
       abortOrphanedTransactions(replay);
       return new ReplayedCluster(replay, backup.summary().withLost(scope.lost()), undecided);
     } catch (IOException | RuntimeException e) {
@@ -104,7 +107,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
   }
 
   /** Repeats until all outboxes are empty, because a parent forwards parts to its children. */
-  static void deliverOutboxes(Replay replay) throws IOException {
+  static void deliverOutboxes(Replay replay, ErasureTable erasures) throws IOException {
     boolean hasDelivered;
     do {
       hasDelivered = false;
@@ -112,7 +115,10 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
         TransactionOutbox outbox = replay.dataGroup(coordinator).transactions().outbox();
         for (int participant : outbox.lastPendingSequences().keySet()) {
           List<OutboxEntry> parts =
-              outbox.pendingFor(participant, PartSequence.NONE, DELIVERY_BYTES);
+              OutboxEraser.erase(
+                  coordinator,
+                  outbox.pendingFor(participant, PartSequence.NONE, DELIVERY_BYTES),
+                  erasures);
           replay.apply(participant, new TransactionCommand.ApplyParts(coordinator, parts));
           replay.apply(
               coordinator,

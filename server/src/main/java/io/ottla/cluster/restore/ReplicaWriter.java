@@ -121,7 +121,7 @@ final class ReplicaWriter {
   private void repeatErasures(Replay replay, List<GroupSpec> localGroups) throws IOException {
     var repeated = new RepeatedErasures(SelectedBackup.readMetadata(chain), request.erasures());
     if (!repeated.later().isEmpty()) {
-      ReplayedCluster.deliverOutboxes(replay);
+      ReplayedCluster.deliverOutboxes(replay, repeated.restored().erasures());
     }
     List<Integer> groups =
         localGroups.stream()

@@ -18,14 +18,20 @@ import io.ottla.service.queue.ErasedJobs;
 import io.ottla.service.transaction.Outboxes;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.ErasureBound;
+import io.ottla.state.metadata.ErasureBound.End;
 import io.ottla.state.metadata.MetadataCommand.StartErasure;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.queue.QueueResult.CancelErasedResult;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
 import io.ottla.storage.record.KeyDigests;
+import io.ottla.storage.segment.LeaderEpochCache.EpochEndOffset;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.LongFunction;
 import java.util.stream.Stream;
@@ -103,12 +109,29 @@ public final class Erasures {
               .retrySoon());
     }
     KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
-    return LeaderRetry.call(cluster, () -> EndOffsets.withEpochs(cluster, topic))
-        .map(ends -> ends.stream().map(end -> new ErasureBound.End(end.endOffset(), end.epoch())))
-        .map(ends -> new ErasureBound(ends.toList()))
+    return LeaderRetry.call(cluster, () -> findBound(cluster, topic))
         .then(bound -> removeJobs(cluster, topic, keys, bound, request.isForced(), audit))
         .then(command -> submit(cluster, topic, command, audit))
         .then(id -> describe(cluster, topic, id.toString()));
+  }
+
+  private static ServiceResult<ErasureBound> findBound(Cluster cluster, Topic topic) {
+    return Outboxes.of(cluster)
+        .lastApplied()
+        .then(
+            parts ->
+                EndOffsets.withEpochs(cluster, topic)
+                    .map(partitions -> boundOf(partitions, parts)));
+  }
+
+  private static ErasureBound boundOf(
+      List<EpochEndOffset> partitions, Map<Integer, PartSequence> lastParts) {
+    SortedMap<Integer, End> outboxEnds = new TreeMap<>();
+    lastParts.forEach(
+        (group, last) ->
+            outboxEnds.put(group, new End(last.index() + 1, Math.toIntExact(last.term()))));
+    return new ErasureBound(
+        partitions.stream().map(end -> new End(end.endOffset(), end.epoch())).toList(), outboxEnds);
   }
 
   /**

@@ -3,13 +3,16 @@ package io.ottla.service.transaction;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.concurrent.Loop;
+import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
+import io.ottla.state.datagroup.OutboxEraser;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
@@ -86,11 +89,7 @@ final class OutboxSender {
       // Another leader has already delivered the parts and removed them from the outbox.
       return completeWaiters(upTo, true);
     }
-    if (participant > cluster.dataGroups().size()
-        || !cluster
-            .dataGroup(participant)
-            .submit(new ApplyParts(coordinatorGroup.number(), parts))
-            .equals(CommandResult.DONE)) {
+    if (participant > cluster.dataGroups().size() || !deliver(parts)) {
       Thread.sleep(RETRY_BACKOFF);
       return true;
     }
@@ -99,6 +98,27 @@ final class OutboxSender {
       trimOutbox(lastDelivered);
     }
     return completeWaiters(lastDelivered, true);
+  }
+
+  /** Returns whether the participant has applied the parts. */
+  private boolean deliver(List<OutboxEntry> parts) {
+    List<OutboxEntry> sent = parts;
+    long term = coordinatorGroup.leader().map(Leadership::term).orElse(Long.MAX_VALUE);
+    if (parts.getFirst().sequence().term() < term) {
+      // Only a part from before an unclean recovery can have events that have been erased since.
+      if (!cluster.rollbacks().isEmpty() && !cluster.awaitCurrentView()) {
+        return false;
+      }
+      try {
+        sent = OutboxEraser.erase(coordinatorGroup.number(), parts, cluster.view().erasures());
+      } catch (IOException e) {
+        throw new IllegalStateException("a committed transaction part cannot be decoded", e);
+      }
+    }
+    return cluster
+        .dataGroup(participant)
+        .submit(new ApplyParts(coordinatorGroup.number(), sent))
+        .equals(CommandResult.DONE);
   }
 
   /** Completes the futures up to and including {@code upTo}, and returns whether any remain. */

@@ -3,9 +3,14 @@ package io.ottla.service.transaction;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BinaryOperator;
 
 /** The outboxes of some data groups. Thread-safe. */
 public record Outboxes(ServingCluster cluster, List<Integer> groups) {
@@ -63,6 +68,28 @@ public record Outboxes(ServingCluster cluster, List<Integer> groups) {
       Thread.currentThread().interrupt();
       return false;
     }
+  }
+
+  /**
+   * Returns the newest part of each coordinator that any of the groups has applied. Blocks.
+   *
+   * @return {@code NO_LEADER} if a group is unavailable
+   */
+  public ServiceResult<Map<Integer, PartSequence>> lastApplied() {
+    Map<Integer, PartSequence> newest = new HashMap<>();
+    for (int group : groups) {
+      switch (cluster.dataGroup(group).queryLeader(new LeaderQuery.LastAppliedParts())) {
+        case ServiceResult.Ok<Map<Integer, PartSequence>>(var applied) ->
+            applied.forEach(
+                (coordinator, sequence) ->
+                    newest.merge(
+                        coordinator, sequence, BinaryOperator.maxBy(PartSequence::compareTo)));
+        case ServiceResult.Rejected<Map<Integer, PartSequence>> rejected -> {
+          return rejected;
+        }
+      }
+    }
+    return ServiceResult.ok(newest);
   }
 
   private boolean hasDelivered(int group, long upToMs) {

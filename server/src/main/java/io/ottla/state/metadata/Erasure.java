@@ -126,7 +126,7 @@ public record Erasure(
     return HEAP_BYTES
         + topic.length()
         + (long) keys.size() * KeyDigests.DIGEST_BYTES
-        + (long) rollbacks.size() * ENTRY_HEAP_BYTES
+        + (long) (rollbacks.size() + bound.outboxEnds().size()) * ENTRY_HEAP_BYTES
         + (long) bound.ends().size() * (ENTRY_HEAP_BYTES + (isRunning() ? PROGRESS_HEAP_BYTES : 0));
   }
 }

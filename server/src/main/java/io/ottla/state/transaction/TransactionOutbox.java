@@ -193,6 +193,11 @@ public final class TransactionOutbox {
     return isNew;
   }
 
+  /** Returns the last part that this group has applied from each coordinator. */
+  public synchronized SortedMap<Integer, PartSequence> lastAppliedByCoordinator() {
+    return new TreeMap<>(lastAppliedByCoordinator);
+  }
+
   /**
    * Returns the oldest entries pending for a group whose sequence is greater than {@code after}.
    * Their total size is at most {@code maxBytes}, except that the first entry is returned

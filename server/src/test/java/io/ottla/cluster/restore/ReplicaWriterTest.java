@@ -51,7 +51,7 @@ class ReplicaWriterTest {
   private static Erasure erasureOf(String key) {
     UUID id = new UUID(3, 3);
     KeyDigests keys = KeyDigests.of(id, List.of(key.getBytes(ISO_8859_1)));
-    var bound = new ErasureBound(List.of());
+    var bound = ErasureBound.ofEpoch(0, 0);
     return new Erasure(
         id, id, ScriptedBackup.TOPIC, keys, bound, 0, Optional.of(0L), 0, 0, 0, List.of());
   }

@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
@@ -13,6 +14,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -20,10 +22,13 @@ import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.testkit.DirectoryTrees;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -33,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -447,15 +453,7 @@ class KeyErasureTest {
       id = topic.startErasure();
       assertThat(topic.awaitErasure(id)).isEqualTo(4);
     }
-    for (String broker : List.of("c/broker-2", "c/broker-3")) {
-      new SystemDisk().deleteTree(data.resolve(broker).resolve("raft/" + group.id()));
-      new SystemDisk().deleteTree(data.resolve(broker).resolve("checkpoints/" + group.number()));
-    }
-    try (var recovery =
-        OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
-      assertThat(recovery.recoverGroup("c", group.number(), OptionalInt.of(1), true))
-          .isInstanceOf(ServiceResult.Ok.class);
-    }
+    recoverFromFirstBroker(group);
 
     try (var server = EmbeddedDeployment.open(data)) {
       var topic = new ErasableTopic(server.api());
@@ -464,6 +462,96 @@ class KeyErasureTest {
       assertThat(topic.awaitErasure(id)).isEqualTo(4);
       assertThat(topic.keys("t", 0))
           .containsExactly("bob", "bob", "bob", "bob", "ann", "bob", "bob", "ann");
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void transactionThatARecoveryDeliversAgainLacksOnlyTheErasedEvents(@TempDir Path old)
+      throws IOException {
+    List<GroupSpec> groups;
+    try (var server = EmbeddedDeployment.open(data)) {
+      var topic = new ErasableTopic(server.api());
+      topic.send("POST", "/cluster", "{'name':'c','num_brokers':3}").ok(201);
+      topic.create(1, "none").publish(0, 1);
+      groups = ClusterLayout.groups(server.deployment().onlineClusters().getFirst().identity());
+      commitWithoutDelivery(server, "first-");
+    }
+    DirectoryTrees.copy(data.resolve("c/broker-1"), old.resolve("broker-1"));
+    String id;
+    try (var server = EmbeddedDeployment.open(data)) {
+      var topic = new ErasableTopic(server.api());
+      id = topic.startErasure();
+      assertThat(topic.awaitErasure(id)).isEqualTo(3);
+    }
+    revertContents(data.resolve("c/broker-1"), old.resolve("broker-1"));
+    for (GroupSpec group : groups.subList(1, groups.size())) {
+      recoverFromFirstBroker(group);
+    }
+
+    try (var server = EmbeddedDeployment.open(data)) {
+      var topic = new ErasableTopic(server.api());
+      await().until(() -> topic.keys("t", 0).contains("first-bob"));
+      topic.awaitErasure(id);
+      assertThat(topic.keys("t", 0)).containsExactly("bob", "bob", "bob", "first-bob");
+      commitWithoutDelivery(server, "later-");
+    }
+    try (var server = EmbeddedDeployment.open(data)) {
+      var topic = new ErasableTopic(server.api());
+      await().until(() -> topic.keys("t", 0).contains("later-bob"));
+      assertThat(topic.keys("t", 0)).endsWith("first-bob", "ann", "later-bob");
+    }
+  }
+
+  /** Leaves an event of Ann and one of another key in an outbox, on all brokers. */
+  private static void commitWithoutDelivery(EmbeddedDeployment server, String prefix) {
+    Cluster cluster = server.deployment().onlineClusters().getFirst();
+    await().until(() -> cluster.dataGroups().stream().allMatch(each -> each.leader().isPresent()));
+    DataGroup participant = cluster.dataGroup(cluster.view().topic("t").orElseThrow(), 0);
+    String key =
+        Stream.iterate(prefix, each -> each + "x")
+            .filter(each -> GroupCoordinators.dataGroupOf(cluster, each) != participant)
+            .findFirst()
+            .orElseThrow();
+    byte[] transaction =
+        """
+        {"timeout_ms":200,"events":[{"topic":"t","key":"ann"},{"topic":"t","key":"%sbob"}]}
+        """
+            .formatted(prefix)
+            .getBytes(StandardCharsets.UTF_8);
+    participant.accumulator().close();
+    await()
+        .until(
+            () ->
+                server.api().post("/transaction", transaction, "Idempotency-Key", key).status()
+                    < 300);
+    for (DataGroup group : cluster.dataGroups()) {
+      Supplier<Stream<Long>> commitIndexes =
+          () ->
+              cluster.brokers().stream()
+                  .map(broker -> broker.raft().orElseThrow().status(group.number()).commitIndex());
+      await().until(() -> commitIndexes.get().distinct().count() == 1);
+    }
+  }
+
+  /** Keeps the current identity files, because a broker rejects an outdated directory. */
+  private static void revertContents(Path broker, Path old) throws IOException {
+    for (String name : List.of("broker.json", "broker.copy")) {
+      Files.copy(broker.resolve(name), old.resolve(name), StandardCopyOption.REPLACE_EXISTING);
+    }
+    new SystemDisk().deleteTree(broker);
+    DirectoryTrees.copy(old, broker);
+  }
+
+  private void recoverFromFirstBroker(GroupSpec group) throws IOException {
+    for (String broker : List.of("c/broker-2", "c/broker-3")) {
+      new SystemDisk().deleteTree(data.resolve(broker).resolve("raft/" + group.id()));
+      new SystemDisk().deleteTree(data.resolve(broker).resolve("checkpoints/" + group.number()));
+    }
+    try (var recovery =
+        OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
+      assertThat(recovery.recoverGroup("c", group.number(), OptionalInt.of(1), true))
+          .isInstanceOf(ServiceResult.Ok.class);
     }
   }
 
