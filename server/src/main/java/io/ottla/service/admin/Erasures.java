@@ -117,7 +117,7 @@ public final class Erasures {
 
   private static ServiceResult<ErasureBound> findBound(Cluster cluster, Topic topic) {
     return Outboxes.of(cluster)
-        .lastApplied()
+        .lastParts()
         .then(
             parts ->
                 EndOffsets.withEpochs(cluster, topic)

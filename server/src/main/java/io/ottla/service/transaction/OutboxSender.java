@@ -103,10 +103,12 @@ final class OutboxSender {
   /** Returns whether the participant has applied the parts. */
   private boolean deliver(List<OutboxEntry> parts) {
     List<OutboxEntry> sent = parts;
-    long term = coordinatorGroup.leader().map(Leadership::term).orElse(Long.MAX_VALUE);
-    if (parts.getFirst().sequence().term() < term) {
-      // Only a part from before an unclean recovery can have events that have been erased since.
-      if (!cluster.rollbacks().isEmpty() && !cluster.awaitCurrentView()) {
+    long term = parts.getFirst().sequence().term();
+    // Only a part from before an unclean recovery can have events that have been erased since.
+    if (term < coordinatorGroup.leader().map(Leadership::term).orElse(Long.MAX_VALUE)) {
+      if (cluster.rollbacks().stream()
+              .anyMatch(each -> each.mayFollow(coordinatorGroup.number(), term))
+          && !cluster.awaitCurrentView()) {
         return false;
       }
       try {

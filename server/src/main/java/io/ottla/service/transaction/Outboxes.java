@@ -2,6 +2,7 @@ package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderQuery.TransactionReport;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
@@ -10,7 +11,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BinaryOperator;
 
 /** The outboxes of some data groups. Thread-safe. */
 public record Outboxes(ServingCluster cluster, List<Integer> groups) {
@@ -71,31 +71,32 @@ public record Outboxes(ServingCluster cluster, List<Integer> groups) {
   }
 
   /**
-   * Returns the newest part of each coordinator that any of the groups has applied. Blocks.
+   * Returns the newest part of each group that has ever enqueued one. Blocks.
    *
    * @return {@code NO_LEADER} if a group is unavailable
    */
-  public ServiceResult<Map<Integer, PartSequence>> lastApplied() {
-    Map<Integer, PartSequence> newest = new HashMap<>();
+  public ServiceResult<Map<Integer, PartSequence>> lastParts() {
+    Map<Integer, PartSequence> parts = new HashMap<>();
     for (int group : groups) {
-      switch (cluster.dataGroup(group).queryLeader(new LeaderQuery.LastAppliedParts())) {
-        case ServiceResult.Ok<Map<Integer, PartSequence>>(var applied) ->
-            applied.forEach(
-                (coordinator, sequence) ->
-                    newest.merge(
-                        coordinator, sequence, BinaryOperator.maxBy(PartSequence::compareTo)));
-        case ServiceResult.Rejected<Map<Integer, PartSequence>> rejected -> {
-          return rejected;
+      switch (reportOf(group)) {
+        case ServiceResult.Ok<TransactionReport>(var report) -> parts.put(group, report.lastPart());
+        case ServiceResult.Rejected<TransactionReport>(var error) -> {
+          return ServiceResult.rejected(error);
         }
       }
     }
-    return ServiceResult.ok(newest);
+    parts.values().removeIf(PartSequence.NONE::equals);
+    return ServiceResult.ok(parts);
+  }
+
+  private ServiceResult<TransactionReport> reportOf(int group) {
+    return cluster
+        .dataGroup(group)
+        .queryLeader(new LeaderQuery.ReportTransactions(/* needsReadBarrier= */ true));
   }
 
   private boolean hasDelivered(int group, long upToMs) {
-    return cluster
-        .dataGroup(group)
-        .queryLeader(new LeaderQuery.ReportTransactions(/* needsReadBarrier= */ true))
+    return reportOf(group)
         .toOptional()
         .filter(report -> report.outboxBytes() == 0 || report.oldestEnqueuedAtMs() > upToMs)
         .isPresent();

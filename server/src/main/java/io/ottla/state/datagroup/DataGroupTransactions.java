@@ -45,6 +45,7 @@ import io.ottla.state.transaction.TransactionFences.FencesSnapshot;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
 import io.ottla.state.transaction.TransactionOutbox.OutboxSnapshot;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep.EndTxn;
@@ -509,7 +510,7 @@ public final class DataGroupTransactions implements StateComponent {
             .toList();
     return TransactionCodec.write(
         new Snapshot(
-            new OutboxSnapshot(List.of(), new TreeMap<>()),
+            new OutboxSnapshot(List.of(), PartSequence.NONE, new TreeMap<>()),
             List.of(),
             inherited,
             fences.snapshot(),

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  *
  * @param ends by partition number. A partition that was added later has none
  * @param outboxEnds the journal index and term up to which each data group's transaction parts are
- *     covered, by group number. A group that had delivered no part has none
+ *     covered, by group number. A group that had enqueued no part has none
  */
 public record ErasureBound(
     @JsonProperty("ends") List<End> ends,

@@ -114,6 +114,7 @@ public final class TransactionOutbox {
   /** The state of the outbox as stored in a checkpoint. */
   public record OutboxSnapshot(
       @JsonProperty("pending") List<OutboxEntry> pending,
+      @JsonProperty("last_sequence") PartSequence lastSequence,
       @JsonProperty("last_applied_by_coordinator")
           SortedMap<Integer, PartSequence> lastAppliedByCoordinator) {}
 
@@ -193,11 +194,6 @@ public final class TransactionOutbox {
     return isNew;
   }
 
-  /** Returns the last part that this group has applied from each coordinator. */
-  public synchronized SortedMap<Integer, PartSequence> lastAppliedByCoordinator() {
-    return new TreeMap<>(lastAppliedByCoordinator);
-  }
-
   /**
    * Returns the oldest entries pending for a group whose sequence is greater than {@code after}.
    * Their total size is at most {@code maxBytes}, except that the first entry is returned
@@ -240,6 +236,11 @@ public final class TransactionOutbox {
     return forwardedCount > 0;
   }
 
+  /** Returns the sequence of the newest entry, pending or not, or {@link PartSequence#NONE}. */
+  public synchronized PartSequence lastSequence() {
+    return lastSequence;
+  }
+
   public synchronized long pendingBytes() {
     return pendingBytes;
   }
@@ -254,12 +255,14 @@ public final class TransactionOutbox {
   public synchronized OutboxSnapshot snapshot() {
     return new OutboxSnapshot(
         pendingByGroup.values().stream().flatMap(entries -> entries.values().stream()).toList(),
+        lastSequence,
         new TreeMap<>(lastAppliedByCoordinator));
   }
 
   /** Loads a snapshot into this outbox, which must be empty. */
   public synchronized void restore(OutboxSnapshot snapshot) {
     snapshot.pending().forEach(this::add);
+    lastSequence = snapshot.lastSequence();
     lastAppliedByCoordinator.putAll(snapshot.lastAppliedByCoordinator());
   }
 }

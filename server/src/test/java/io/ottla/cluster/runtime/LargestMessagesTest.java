@@ -117,7 +117,6 @@ class LargestMessagesTest {
     add(MessageShape.of(groupBytes / 512), "members_last_seen");
     add(MessageShape.of(1000).withText(4096), "restore_group");
     add(MessageShape.of(transactions, 3), "describe_transactions unfinished_transactions");
-    add(MessageShape.of(1000), "last_applied_parts");
     // A queue's partitions in one of three data groups, each with its recent failures.
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3, 5), "query_queue");
   }

@@ -15,6 +15,7 @@ import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.transaction.Outboxes;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -478,6 +479,10 @@ class KeyErasureTest {
       commitWithoutDelivery(server, "first-");
     }
     DirectoryTrees.copy(data.resolve("c/broker-1"), old.resolve("broker-1"));
+    try (var server = EmbeddedDeployment.open(data)) { // Delivers it, and writes checkpoints.
+      Cluster cluster = server.deployment().onlineClusters().getFirst();
+      await().until(() -> Outboxes.of(cluster).awaitDelivery(Long.MAX_VALUE, System.nanoTime()));
+    }
     String id;
     try (var server = EmbeddedDeployment.open(data)) {
       var topic = new ErasableTopic(server.api());
