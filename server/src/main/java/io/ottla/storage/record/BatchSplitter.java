@@ -73,6 +73,11 @@ final class BatchSplitter {
 
   private BatchSplitter() {}
 
+  /** Empties the cache, so that a measurement does not depend on earlier batches. */
+  static void clearCache() {
+    CACHE.invalidateAll();
+  }
+
   /** Returns the parts of a batch, and blocks if that needs a slot that is in use. */
   static List<Content> split(RecordBatch batch) throws CorruptBatchException {
     List<Content> parts = splitWithoutSlot(batch);
