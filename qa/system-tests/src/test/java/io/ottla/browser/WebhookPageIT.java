@@ -99,9 +99,9 @@ class WebhookPageIT {
 
   @Test
   void failingWebhookIsFoundFromTheOverviewAndRepaired() throws Exception {
-    console.createTopic("refunds");
-    createWebhook("broken", "refunds", 400);
-    console.post("/events?topic=refunds", "{'value':1}", 201);
+    console.createTopic("disputes");
+    createWebhook("broken", "disputes", 400);
+    console.post("/events?topic=disputes", "{'value':1}", 201);
     console.open("webhook/c1/broken");
     assertThat(console.stat("Dead letters")).hasText("1");
     console.open("");
