@@ -515,7 +515,9 @@ class KeyErasureTest {
     DataGroup participant = cluster.dataGroup(cluster.view().topic("t").orElseThrow(), 0);
     String key =
         Stream.iterate(prefix, each -> each + "x")
-            .filter(each -> GroupCoordinators.dataGroupOf(cluster, each) != participant)
+            .filter(
+                each ->
+                    GroupCoordinators.dataGroupOf(cluster, each).number() != participant.number())
             .findFirst()
             .orElseThrow();
     byte[] transaction =
