@@ -45,6 +45,11 @@ public record ServiceError(
     return new ServiceError(code, detail, Optional.empty(), List.of());
   }
 
+  /** Returns the exception that rejects a request with this error. */
+  public ServiceException exception() {
+    return new ServiceException(this);
+  }
+
   /** Returns a copy with the given attribute, replacing any existing attribute of the same type. */
   public ServiceError with(ErrorDetail attribute) {
     List<ErrorDetail> updated = new ArrayList<>(attributes);
