@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.backup.BackupNames;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.identity.BrokerStorage;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
@@ -162,9 +163,8 @@ final class ClusterProvisioner {
             file.mainDirectory(dataDirectories),
             clock,
             mode.nodes().map(Nodes::guardedClocks).orElseGet(GuardedClockExchange::new));
-    BrokerDirectories.Storage storage =
-        new BrokerDirectories.Storage(
-            disk, clusterClock.clock(), dataDirectories, mode.nodes().isPresent());
+    BrokerStorage storage =
+        new BrokerStorage(disk, clusterClock.clock(), dataDirectories, mode.nodes().isPresent());
     return new ClusterStorage(
         new BrokerDirectories(storage, file, ClusterLayout.groups(file.identity())), clusterClock);
   }

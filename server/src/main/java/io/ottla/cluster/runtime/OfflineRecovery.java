@@ -1,6 +1,6 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.identity.BrokerStorage;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
@@ -303,7 +303,7 @@ public final class OfflineRecovery implements AutoCloseable {
     return Optional.empty();
   }
 
-  private BrokerDirectories.Storage storage(ClusterFile file) {
+  private BrokerStorage storage(ClusterFile file) {
     ClusterClock clock =
         ClusterClock.open(
             file.identity(),
@@ -311,7 +311,7 @@ public final class OfflineRecovery implements AutoCloseable {
             file.mainDirectory(dataDirectories),
             wallClock,
             new GuardedClockExchange());
-    return new BrokerDirectories.Storage(disk, clock.clock(), dataDirectories);
+    return new BrokerStorage(disk, clock.clock(), dataDirectories);
   }
 
   private DirectoryAdoption adoption(ClusterFile file) {

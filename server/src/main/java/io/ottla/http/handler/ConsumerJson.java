@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.service.consumer.ConsumerDescription;
 import io.ottla.service.consumer.ConsumerMembership;
 import io.ottla.service.consumer.ConsumerSettings;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.service.consumer.poll.PollResult.NamedPartition;
 import io.ottla.state.group.model.StartFrom;
 import java.time.Instant;
 import java.util.List;

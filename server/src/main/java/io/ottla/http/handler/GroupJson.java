@@ -6,7 +6,7 @@ import io.ottla.service.consumer.GroupDescription.MemberDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.service.consumer.poll.PollResult.NamedPartition;
 import io.ottla.state.metadata.Names;
 import java.time.Instant;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.ottla.service.consumer;
 
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollResponses;
+import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.metadata.Consumer;

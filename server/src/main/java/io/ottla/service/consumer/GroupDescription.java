@@ -1,7 +1,7 @@
 package io.ottla.service.consumer;
 
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.state.group.model.MemberClient;
 import java.time.Instant;
 import java.util.List;

@@ -15,7 +15,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.NotAppended;
 import io.ottla.state.datagroup.CommandResult.Reason;

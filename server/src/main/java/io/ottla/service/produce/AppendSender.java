@@ -7,7 +7,6 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PendingAppend;
-import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Appended;
 import io.ottla.state.datagroup.CommandResult.Duplicate;

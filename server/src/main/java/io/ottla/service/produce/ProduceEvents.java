@@ -7,8 +7,6 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.metrics.Histogram;
-import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
@@ -590,23 +588,6 @@ public final class ProduceEvents {
       return isAppendedInterleaved(index)
           ? errors.appendedAsStream(partition)
           : errors.toError(outcomes.get(index), partition);
-    }
-  }
-
-  /**
-   * Metrics of all produce paths. Thread-safe.
-   *
-   * @param traffic the appended events by topic, excluding deduplicated retries
-   * @param latencyNanos the latency of each request or upload chunk, until its outcome was known
-   */
-  public record ProduceMetrics(
-      TopicTraffic traffic,
-      Histogram latencyNanos,
-      SchemaRejections rejections,
-      SkippedEvents skipped) {
-    /** Creates empty metrics. */
-    public ProduceMetrics() {
-      this(new TopicTraffic(), Histogram.ofNanos(), new SchemaRejections(), new SkippedEvents());
     }
   }
 }

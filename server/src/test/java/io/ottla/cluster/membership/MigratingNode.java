@@ -1,6 +1,7 @@
 package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.identity.BrokerStorage;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
@@ -249,8 +250,8 @@ final class MigratingNode {
         storage(nodeId), cluster, ClusterLayout.groups(cluster.identity()));
   }
 
-  private BrokerDirectories.Storage storage(OptionalInt nodeId) {
-    return new BrokerDirectories.Storage(disk, clock, List.of(DATA_DIRECTORY), nodeId.isPresent());
+  private BrokerStorage storage(OptionalInt nodeId) {
+    return new BrokerStorage(disk, clock, List.of(DATA_DIRECTORY), nodeId.isPresent());
   }
 
   private ClusterFile clusterFile(String logDirectory) throws IOException {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.identity.BrokerStorage;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -382,7 +383,7 @@ class ReassignmentModelTest {
   static BrokerDirectories newDirectories(Disk disk, ClusterFile file, boolean isMultiNode) {
     var clock = GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
     return new BrokerDirectories(
-        new BrokerDirectories.Storage(disk, clock, List.of(DATA_DIRECTORY), isMultiNode),
+        new BrokerStorage(disk, clock, List.of(DATA_DIRECTORY), isMultiNode),
         file,
         ClusterLayout.groups(file.identity()));
   }

@@ -12,7 +12,7 @@ import io.ottla.content.schema.WireFormat;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.KeyOrder;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
 import io.ottla.service.consumer.poll.PollTopic.TopicRequest;
 import io.ottla.service.fetch.reader.ReadLimits;

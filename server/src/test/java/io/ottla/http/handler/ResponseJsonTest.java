@@ -33,7 +33,7 @@ import io.ottla.service.consumer.offset.CommitResult.Committed;
 import io.ottla.service.consumer.offset.OffsetsResult;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.consumer.offset.SeekResult;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.service.consumer.poll.PollResult.NamedPartition;
 import io.ottla.service.monitoring.SummarizeGroups.GroupSummary;
 import io.ottla.service.monitoring.TopicSummary;
 import io.ottla.service.produce.DescribeProducers.RegisteredProducer;

@@ -14,7 +14,7 @@ import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.state.datagroup.DataCommand;
 import java.io.IOException;

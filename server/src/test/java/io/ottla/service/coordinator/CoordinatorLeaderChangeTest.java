@@ -10,7 +10,7 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;

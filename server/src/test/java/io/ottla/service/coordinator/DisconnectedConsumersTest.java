@@ -10,8 +10,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription;
-import io.ottla.service.consumer.poll.PollEvents.PollRequest;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollRequest;
+import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.consumer.stream.StreamReader;

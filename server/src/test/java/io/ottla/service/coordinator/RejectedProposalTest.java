@@ -12,7 +12,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.coordinator.FaultyResolver.Fault;

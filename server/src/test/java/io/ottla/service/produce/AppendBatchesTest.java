@@ -6,7 +6,6 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
 import io.ottla.service.produce.AppendBatches.Batch;
-import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Appended;
 import io.ottla.state.datagroup.CommandResult.Duplicate;

@@ -1,7 +1,7 @@
 package io.ottla.torture.seeded;
 
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.model.GroupTable;

@@ -2,7 +2,7 @@ package io.ottla.torture.seeded;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
+import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.cursor.Cursor;

@@ -4,7 +4,6 @@ import io.ottla.cluster.directory.identity.BrokerStarts.StartDecision;
 import io.ottla.cluster.directory.identity.ClusterFile.AssignmentState;
 import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -35,7 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class BrokerDirectories {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerDirectories.class);
 
-  private final Storage storage;
+  private final BrokerStorage storage;
   private final Quarantine quarantine;
   private final List<Path> dataDirectories;
 
@@ -58,24 +57,11 @@ public final class BrokerDirectories {
   private final Map<Integer, StartDecision> pendingDecisions = new HashMap<>();
 
   /**
-   * The disk, clock and data directories used by a cluster's brokers.
-   *
-   * @param isMultiNode whether the cluster spans several nodes, so that only some brokers are local
-   */
-  public record Storage(
-      Disk disk, GuardedClock clock, List<Path> dataDirectories, boolean isMultiNode) {
-    /** Creates the storage of a single-node cluster. */
-    public Storage(Disk disk, GuardedClock clock, List<Path> dataDirectories) {
-      this(disk, clock, dataDirectories, false);
-    }
-  }
-
-  /**
    * Creates an instance for the cluster described by {@code file}. Performs no I/O.
    *
    * @param groups all groups of the cluster
    */
-  public BrokerDirectories(Storage storage, ClusterFile file, List<GroupSpec> groups) {
+  public BrokerDirectories(BrokerStorage storage, ClusterFile file, List<GroupSpec> groups) {
     this.storage = storage;
     this.quarantine = new Quarantine(storage.disk(), storage.clock());
     this.dataDirectories = List.copyOf(storage.dataDirectories());

@@ -1,6 +1,5 @@
 package io.ottla.cluster.directory.identity;
 
-import io.ottla.cluster.directory.identity.BrokerDirectories.Storage;
 import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +41,7 @@ import org.slf4j.LoggerFactory;
 final class BrokerStarts {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerStarts.class);
 
-  private final Storage storage;
+  private final BrokerStorage storage;
   private final IdentityFiles files;
   private final Quarantine quarantine;
 
@@ -57,7 +56,7 @@ final class BrokerStarts {
     }
   }
 
-  BrokerStarts(Storage storage, IdentityFiles files, Quarantine quarantine) {
+  BrokerStarts(BrokerStorage storage, IdentityFiles files, Quarantine quarantine) {
     this.storage = storage;
     this.files = files;
     this.quarantine = quarantine;

@@ -1,6 +1,5 @@
 package io.ottla.cluster.directory.identity;
 
-import io.ottla.cluster.directory.identity.BrokerDirectories.Storage;
 import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import io.ottla.cluster.directory.identity.ClusterFile.RecoveryState;
 import io.ottla.replication.api.GroupSpec;
@@ -18,7 +17,7 @@ import java.util.stream.Stream;
  * lock.
  */
 public final class DirectoryAdoption {
-  private final Storage storage;
+  private final BrokerStorage storage;
   private final ClusterFiles clusterFiles;
   private final BrokerFiles brokerFiles;
   private final DirectoryInspector inspector;
@@ -30,7 +29,7 @@ public final class DirectoryAdoption {
    *
    * @param groups all groups of the cluster
    */
-  public DirectoryAdoption(Storage storage, ClusterFile file, List<GroupSpec> groups) {
+  public DirectoryAdoption(BrokerStorage storage, ClusterFile file, List<GroupSpec> groups) {
     this.storage = storage;
     this.clusterFiles = new ClusterFiles(storage.disk(), storage.dataDirectories());
     this.brokerFiles = new BrokerFiles(storage.disk());

@@ -2,7 +2,6 @@ package io.ottla.cluster.directory.identity;
 
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
-import io.ottla.cluster.directory.identity.BrokerDirectories.Storage;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.recovery.UncleanRecovery;
 import java.io.IOException;
@@ -27,7 +26,7 @@ import java.util.TreeMap;
  * resumes the recovery. Replaced files are quarantined, not deleted.
  */
 public final class GroupRecovery {
-  private final Storage storage;
+  private final BrokerStorage storage;
   private final DirectoryInspector inspector;
   private final DirectoryAdoption adoption;
   private final ClusterFile cluster;
@@ -52,7 +51,7 @@ public final class GroupRecovery {
    * @param partitionScanner maps partition directories to their groups
    */
   public GroupRecovery(
-      Storage storage,
+      BrokerStorage storage,
       ClusterFile cluster,
       List<GroupSpec> groups,
       GroupSpec spec,
@@ -66,18 +65,18 @@ public final class GroupRecovery {
   }
 
   /** Describes the cluster's unfinished recovery, or returns empty if there is none. */
-  public static Optional<String> describeUnfinished(Storage storage, ClusterFile cluster)
+  public static Optional<String> describeUnfinished(BrokerStorage storage, ClusterFile cluster)
       throws IOException {
     return readRecoveryFile(storage, cluster).map(GroupRecovery::describe);
   }
 
   /** Returns the number of the group with an unfinished recovery, or empty if there is none. */
-  public static Optional<Integer> unfinishedGroup(Storage storage, ClusterFile cluster)
+  public static Optional<Integer> unfinishedGroup(BrokerStorage storage, ClusterFile cluster)
       throws IOException {
     return readRecoveryFile(storage, cluster).map(RecoveryFile::group);
   }
 
-  private static Optional<RecoveryFile> readRecoveryFile(Storage storage, ClusterFile cluster)
+  private static Optional<RecoveryFile> readRecoveryFile(BrokerStorage storage, ClusterFile cluster)
       throws IOException {
     return RecoveryFile.find(
         storage.disk(), storage.dataDirectories(), cluster.identity().logDirectory());

@@ -1,6 +1,5 @@
 package io.ottla.cluster.directory.identity;
 
-import io.ottla.cluster.directory.identity.BrokerDirectories.Storage;
 import io.ottla.cluster.directory.identity.ClusterFile.AssignmentState;
 import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import io.ottla.replication.api.GroupSpec;
@@ -15,14 +14,14 @@ import java.util.List;
  * each {@code broker.json}. Not thread-safe; guarded by the lock of its {@link BrokerDirectories}.
  */
 final class IdentityFiles {
-  private final Storage storage;
+  private final BrokerStorage storage;
   private final List<Path> dataDirectories;
   private final ClusterFiles clusterFiles;
   private final BrokerFiles brokerFiles;
   private ClusterFile current;
   private DirectoryInspector inspector;
 
-  IdentityFiles(Storage storage, ClusterFile file, List<GroupSpec> groups) {
+  IdentityFiles(BrokerStorage storage, ClusterFile file, List<GroupSpec> groups) {
     this.storage = storage;
     this.dataDirectories = List.copyOf(storage.dataDirectories());
     this.clusterFiles = new ClusterFiles(storage.disk(), dataDirectories);

@@ -2,7 +2,7 @@ package io.ottla.http.handler.event;
 
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;

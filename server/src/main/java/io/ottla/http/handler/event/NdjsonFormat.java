@@ -3,7 +3,7 @@ package io.ottla.http.handler.event;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.StreamOutput;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 

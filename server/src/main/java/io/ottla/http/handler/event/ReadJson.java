@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
+import io.ottla.service.consumer.poll.PollResult;
+import io.ottla.service.consumer.poll.PollResult.NamedPartition;
+import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollResult.Skipped;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
 import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.reader.ReadLimits;

@@ -3,8 +3,8 @@ package io.ottla.http.handler.event;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
+import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollResult.Skipped;
 import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;

@@ -21,7 +21,7 @@ import io.ottla.service.Services;
 import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.monitoring.ClusterStats;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
-import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
+import io.ottla.service.produce.ProduceMetrics;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.service.webhook.incoming.RequestSummary;

@@ -11,8 +11,8 @@ public interface EventIds {
   /**
    * Returns the id of the position immediately after an event.
    *
-   * @param index the index of the event's {@link PollEvents.PollResult.PartitionRecords} in the
-   *     result; must not decrease between calls
+   * @param index the index of the event's {@link PollResult.PartitionRecords} in the result; must
+   *     not decrease between calls
    * @param nextOffset the offset after the event
    * @return the id in ASCII, in a new array
    */

@@ -8,7 +8,7 @@ import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;

@@ -2,8 +2,8 @@ package io.ottla.service.consumer.stream;
 
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.EventIds;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
-import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
+import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
+import io.ottla.service.consumer.poll.PollResult.Skipped;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;

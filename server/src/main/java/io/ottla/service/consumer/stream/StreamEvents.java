@@ -4,7 +4,7 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.consumer.poll.PollEvents.PollRequest;
+import io.ottla.service.consumer.poll.PollRequest;
 import io.ottla.service.consumer.poll.PollResolver;
 import io.ottla.service.consumer.poll.TopicTailer;
 import io.ottla.service.coordinator.CoordinatorRuntime;

@@ -91,7 +91,7 @@ class BrokerDirectoriesTest {
 
   private BrokerDirectories newDirectories(ClusterFile file) {
     return new BrokerDirectories(
-        new BrokerDirectories.Storage(disk, clock, List.of(DATA)),
+        new BrokerStorage(disk, clock, List.of(DATA)),
         file,
         groups(file.identity().brokers().size()));
   }
@@ -333,7 +333,7 @@ class BrokerDirectoriesTest {
   private DirectoryAdoption adoption() throws IOException {
     var copies = (ClusterFiles.ReadResult.Intact) new ClusterFiles(disk, List.of(DATA)).read("c1");
     return new DirectoryAdoption(
-        new BrokerDirectories.Storage(disk, clock, List.of(DATA)),
+        new BrokerStorage(disk, clock, List.of(DATA)),
         copies.file(),
         groups(copies.file().identity().brokers().size()));
   }
