@@ -184,7 +184,10 @@ public final class ProposalBenchmark {
     return Optional.of(
         PeerTls.open(
             new PeerFiles(
-                certificate, tlsDirectory.resolve("node-key.pem"), authority.certificate()),
+                certificate,
+                tlsDirectory.resolve("node-key.pem"),
+                authority.certificate(),
+                Optional.empty()),
             "127.0.0.1",
             ReloadListener.NONE));
   }

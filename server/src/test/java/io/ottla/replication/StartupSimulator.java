@@ -6,6 +6,7 @@ import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.journal.AckWatermarks;
@@ -183,7 +184,7 @@ public final class StartupSimulator {
         Envelope envelope =
             Envelope.parse(entry.getStateMachineLogEntry().getLogData()).orElseThrow();
         entries.add(
-            new Entry(
+            TestEntries.of(
                 index,
                 entry.getTerm(),
                 envelope.appendTimeMs(),

@@ -17,19 +17,4 @@ public record KafkaAddress(
     String host,
     List<AdvertisedAddress> advertised,
     OptionalInt defaultPort,
-    List<ExtraListener> extraListeners) {
-  /** Creates a configuration without extra listeners. */
-  public KafkaAddress(String host, List<AdvertisedAddress> advertised, OptionalInt defaultPort) {
-    this(host, advertised, defaultPort, List.of());
-  }
-
-  /** Creates a configuration that advertises a single host with the actual listener ports. */
-  public KafkaAddress(String host, String advertised, OptionalInt defaultPort) {
-    this(host, List.of(new AdvertisedAddress(advertised, OptionalInt.empty())), defaultPort);
-  }
-
-  /** Returns a configuration in which clusters get ports only if they request them. */
-  public static KafkaAddress withoutDefaultPort(String host) {
-    return new KafkaAddress(host, host, OptionalInt.empty());
-  }
-}
+    List<ExtraListener> extraListeners) {}

@@ -200,9 +200,4 @@ public final class KafkaPorts {
   public Optional<String> bindError() {
     return bindErrors.values().stream().min(String::compareTo);
   }
-
-  /** Returns the bind and advertised addresses. */
-  public KafkaAddress address() {
-    return address;
-  }
 }

@@ -105,12 +105,7 @@ final class Replay implements AutoCloseable {
     this.lastIndexes = chain.restorePoint().groups().stream().mapToLong(GroupCut::index).toArray();
   }
 
-  /** Brings these groups to the cut, with all their events. Called once. */
-  void load(Set<Integer> groups, RestoreProgress progress) throws IOException {
-    load(groups, _ -> RestoreScope.ALL, progress);
-  }
-
-  /** Like {@link #load(Set, RestoreProgress)}, with only the events in each group's scope. */
+  /** Brings these groups to the cut, with the events in each group's scope. Called once. */
   void load(Set<Integer> groups, IntFunction<RestoreScope> scopes, RestoreProgress progress)
       throws IOException {
     ClusterArchive archive = chain.archive();

@@ -45,8 +45,6 @@ public record BrokerSettings(
   /** Far below disk throughput, and about 1% of what one core can verify. */
   private static final long DEFAULT_SCRUB_BYTES_PER_SECOND = 4L << 20;
 
-  private static final int DEFAULT_OPEN_FILES = 1_000;
-
   /** Budget per broker: one replica of the metadata group and of each of three data groups. */
   private static final int MAX_REPLICAS_PER_BROKER = 4;
 
@@ -101,11 +99,6 @@ public record BrokerSettings(
         catalogInterval,
         DEFAULT_COMPACTION_INTERVAL,
         DEFAULT_TOMBSTONE_RETENTION);
-  }
-
-  /** Returns the production settings, with memory limits derived from the heap size. */
-  public static BrokerSettings production() {
-    return production(MemoryBudget.ofThisProcess(), Integer.MAX_VALUE, DEFAULT_OPEN_FILES);
   }
 
   /**

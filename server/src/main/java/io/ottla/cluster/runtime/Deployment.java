@@ -78,18 +78,6 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     this.topicClaimer = new TopicClaimer(this, registry);
   }
 
-  /**
-   * Locks the data directories, removes partially created or deleted clusters, and starts the
-   * brokers of all others. Does not wait for leader elections.
-   *
-   * @throws IOException if a directory is in use or has an unsupported format, or if the cluster
-   *     list cannot be determined. No broker has been started in that case, and the message
-   *     includes a remedy
-   */
-  public static Deployment open(DeploymentConfig config) throws IOException {
-    return open(config, Optional::empty);
-  }
-
   /** Joins the other nodes of a deployment. */
   @FunctionalInterface
   public interface NodeJoiner {
@@ -101,9 +89,13 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /**
-   * Opens a deployment as {@link #open(DeploymentConfig)} does.
+   * Locks the data directories, removes partially created or deleted clusters, and starts the
+   * brokers of all others. Does not wait for leader elections.
    *
    * @param joiner called once the data directories are locked
+   * @throws IOException if a directory is in use or has an unsupported format, or if the cluster
+   *     list cannot be determined. No broker has been started in that case, and the message
+   *     includes a remedy
    */
   public static Deployment open(DeploymentConfig config, NodeJoiner joiner) throws IOException {
     for (Path directory : config.dataDirectories()) {

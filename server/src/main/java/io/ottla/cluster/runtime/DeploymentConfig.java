@@ -2,7 +2,6 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.disk.Disk;
@@ -29,42 +28,6 @@ public record DeploymentConfig(
     DiskReserve reserve,
     boolean isDev,
     boolean isSafeMode) {
-  /** Creates a configuration that is neither for development nor in safe mode. */
-  public DeploymentConfig(
-      List<Path> dataDirectories,
-      ServerAddress address,
-      Disk disk,
-      InstantSource clock,
-      BrokerSettings settings,
-      DiskReserve reserve) {
-    this(
-        dataDirectories,
-        address,
-        disk,
-        clock,
-        settings,
-        reserve,
-        /* isDev= */ false,
-        /* isSafeMode= */ false);
-  }
-
-  /** Creates a configuration with the default disk reserve and no default Kafka port. */
-  public DeploymentConfig(
-      List<Path> dataDirectories,
-      String host,
-      int port,
-      Disk disk,
-      InstantSource clock,
-      BrokerSettings settings) {
-    this(
-        dataDirectories,
-        new ServerAddress(host, port, KafkaAddress.withoutDefaultPort(host)),
-        disk,
-        clock,
-        settings,
-        DiskReserve.automatic());
-  }
-
   /** Returns which servers are in safe mode, given the other nodes if there are any. */
   SafeMode safeMode(Optional<Nodes> nodes) {
     return new SafeMode(

@@ -46,27 +46,6 @@ public record Request(
     Supplier<Optional<String>> address,
     QuotaTracker quota) {
 
-  /** Creates an anonymous request without memory limits, stream limits or disconnect detection. */
-  public Request(
-      List<String> pathParameters,
-      Map<String, String> query,
-      RequestHeaders headers,
-      byte[] body,
-      int bodyLengthBytes) {
-    this(
-        pathParameters,
-        query,
-        headers,
-        body,
-        bodyLengthBytes,
-        RequestMemory.unbounded(),
-        Principal.ANONYMOUS,
-        WaitingClient.ALWAYS_CONNECTED,
-        StreamLimit.NONE,
-        Optional::empty,
-        QuotaTracker.UNLIMITED);
-  }
-
   /** Returns the path parameter at the given zero-based index. */
   public String pathParameter(int index) {
     return pathParameters.get(index);
@@ -141,10 +120,5 @@ public record Request(
    * @param request the reservation for objects parsed from the body
    * @param response the reservation for the response
    */
-  public record RequestMemory(MemoryReservation request, MemoryReservation response) {
-    /** Returns reservations that are not limited by a shared pool. */
-    public static RequestMemory unbounded() {
-      return new RequestMemory(MemoryReservation.unbounded(), MemoryReservation.unbounded());
-    }
-  }
+  public record RequestMemory(MemoryReservation request, MemoryReservation response) {}
 }

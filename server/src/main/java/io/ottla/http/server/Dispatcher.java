@@ -173,11 +173,6 @@ final class Dispatcher {
     return slowClients;
   }
 
-  /** Returns the bytes reserved by requests, including their headers and parsed events. */
-  long reservedRequestBytes() {
-    return requestPool.reservedBytes();
-  }
-
   /**
    * The means to read one request's body and write its response.
    *

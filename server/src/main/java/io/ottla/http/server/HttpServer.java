@@ -94,25 +94,6 @@ public final class HttpServer {
           OptionalInt.empty());
     }
 
-    /**
-     * Creates a default configuration sized for this process's heap. It ignores the file descriptor
-     * limit.
-     */
-    public Config(String host, int port) {
-      this(host, port, MemoryBudget.ofThisProcess());
-    }
-
-    private Config(String host, int port, MemoryBudget memory) {
-      this(
-          host,
-          port,
-          memory.connections(),
-          memory,
-          () -> {},
-          ClientLimits.DEFAULT,
-          Security.none(host));
-    }
-
     /** Validates the connection limit and the port. */
     public Config {
       if (maxConnections < 1) {
@@ -121,12 +102,6 @@ public final class HttpServer {
       if (port < 0 || port > 65_535) {
         throw new IllegalArgumentException("port must be between 0 and 65535, but was " + port);
       }
-    }
-
-    /** Returns a copy with the given security settings. */
-    public Config withSecurity(Security newSecurity) {
-      return new Config(
-          host, port, maxConnections, memory, onListenerFailure, limits, newSecurity, ingestPort);
     }
 
     /** Returns a copy with the given port for incoming webhooks, or without one. */
@@ -282,12 +257,7 @@ public final class HttpServer {
   }
 
   static HttpServer start(Config config, RouteTable routes) {
-    return start(config, routes, timeouts(config));
-  }
-
-  static HttpServer start(
-      Config config, RouteTable routes, SlowClientMonitor.HttpTimeouts timeouts) {
-    return start(config, routes, SlowClientMonitor.start(timeouts));
+    return start(config, routes, SlowClientMonitor.start(timeouts(config)));
   }
 
   static HttpServer start(Config config, RouteTable routes, SlowClientMonitor slowClients) {
@@ -350,11 +320,6 @@ public final class HttpServer {
   /** Returns the number of open connections. */
   int connections() {
     return dispatcher.counts().connections();
-  }
-
-  /** Returns the bytes reserved by requests, excluding the fixed allowance per connection. */
-  long reservedRequestBytes() {
-    return dispatcher.reservedRequestBytes();
   }
 
   /**

@@ -16,11 +16,6 @@ import org.apache.kafka.common.protocol.ApiMessage;
  */
 public record Call<T extends ApiMessage>(
     short version, T body, ListenerBroker broker, Client client, RequestBudget budget) {
-  /** Creates a call that did not arrive over a connection, and so has no memory limit. */
-  public Call(short version, T body, ListenerBroker broker, Client client) {
-    this(version, body, broker, client, RequestBudget.unbounded());
-  }
-
   /** Returns the deployment's services. */
   public Services services() {
     return client.services();

@@ -1,6 +1,5 @@
 package io.ottla.kafka.wire;
 
-import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.FairShare;
 import io.ottla.platform.memory.MemoryPool;
 import java.time.Duration;
@@ -63,12 +62,6 @@ public final class RequestBudget implements AutoCloseable {
     this.allowance = allowance;
     this.share = share;
     this.nanoTime = nanoTime;
-  }
-
-  /** Returns a budget with unlimited memory, for a call that did not arrive over a connection. */
-  public static RequestBudget unbounded() {
-    var pool = new MemoryPool(Long.MAX_VALUE);
-    return new RequestBudget(pool, pool.shareOf(Claimant.UNRESTRICTED), System::nanoTime);
   }
 
   /** Reserves the memory for bytes that are about to be received. */

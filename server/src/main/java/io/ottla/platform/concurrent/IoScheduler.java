@@ -169,19 +169,4 @@ public final class IoScheduler {
           }
         });
   }
-
-  /**
-   * Like {@link #close}, but stops waiting after the timeout or when interrupted.
-   *
-   * @return false if a task may still be running
-   */
-  public boolean closeWithin(Duration timeout) {
-    executor.shutdown();
-    try {
-      return executor.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
-  }
 }

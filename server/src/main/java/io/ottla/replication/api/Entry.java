@@ -15,11 +15,6 @@ import java.nio.ByteBuffer;
  * @param payload the proposed bytes; read-only and valid only during the call
  */
 public record Entry(long index, long term, long appendTimeMs, long wallTimeMs, ByteBuffer payload) {
-  /** Creates an entry of a leader whose two clocks agree. */
-  public Entry(long index, long term, long timeMs, ByteBuffer payload) {
-    this(index, term, timeMs, timeMs, payload);
-  }
-
   /** Returns both times of this entry. */
   public ClockReading time() {
     return new ClockReading(appendTimeMs, wallTimeMs);

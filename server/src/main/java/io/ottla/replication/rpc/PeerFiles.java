@@ -13,9 +13,4 @@ import java.util.Optional;
  *     empty if clients have no certificates
  */
 public record PeerFiles(
-    Path certificate, Path key, Path authorities, Optional<Path> clientAuthorities) {
-  /** Creates the files of a node whose clients have no certificates. */
-  public PeerFiles(Path certificate, Path key, Path authorities) {
-    this(certificate, key, authorities, Optional.empty());
-  }
-}
+    Path certificate, Path key, Path authorities, Optional<Path> clientAuthorities) {}

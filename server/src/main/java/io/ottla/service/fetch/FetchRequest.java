@@ -26,25 +26,4 @@ public record FetchRequest(
     Optional<StartFrom> until,
     Optional<Filter> filter,
     ReadLimits limits,
-    Optional<PartitionCursor> cursor) {
-  /** Creates an unbounded request without an expected topic id or a filter. */
-  public FetchRequest(
-      Optional<String> cluster,
-      String topic,
-      int partition,
-      Optional<Long> offset,
-      Optional<StartFrom> from,
-      ReadLimits limits) {
-    this(
-        cluster,
-        topic,
-        Optional.empty(),
-        partition,
-        offset,
-        from,
-        Optional.empty(),
-        Optional.empty(),
-        limits,
-        Optional.empty());
-  }
-}
+    Optional<PartitionCursor> cursor) {}

@@ -101,11 +101,7 @@ public sealed interface DataCommand {
    */
   record AppendAt(
       UUID topicId, int partition, long baseOffset, ByteBuffer batch, List<Delay> delays)
-      implements OfPartition {
-    public AppendAt(UUID topicId, int partition, long baseOffset, ByteBuffer batch) {
-      this(topicId, partition, baseOffset, batch, List.of());
-    }
-  }
+      implements OfPartition {}
 
   /** Loads event ids from a backup into a restored partition's deduplication window. Idempotent. */
   record RestoreIds(UUID topicId, int partition, IdWindow.Snapshot ids) implements OfPartition {}

@@ -101,31 +101,6 @@ public record PartitionConfig(
         minIdWindowMs);
   }
 
-  /** Creates a configuration that preserves producer timestamps, and has the default id window. */
-  public PartitionConfig(
-      long segmentBytes,
-      long segmentMs,
-      long retentionMs,
-      long retentionBytes,
-      boolean compacted,
-      boolean retentionEnabled) {
-    this(
-        segmentBytes,
-        segmentMs,
-        retentionMs,
-        retentionBytes,
-        compacted,
-        retentionEnabled,
-        false,
-        TopicConfig.DEFAULT_MIN_ID_WINDOW_MS);
-  }
-
-  /** Creates a configuration that uses either compaction or retention, but not both. */
-  public PartitionConfig(
-      long segmentBytes, long segmentMs, long retentionMs, long retentionBytes, boolean compacted) {
-    this(segmentBytes, segmentMs, retentionMs, retentionBytes, compacted, !compacted);
-  }
-
   public LogConfig logConfig() {
     return new LogConfig(segmentBytes, segmentMs, INDEX_INTERVAL_BYTES);
   }

@@ -13,14 +13,5 @@ public sealed interface DedupToken permits SequenceDedupToken, IdDedupToken, Ded
    * @param transactionNumber the number of the batch's transaction, or 0 if it is not transactional
    * @param owner the owner to which new producer state and that transaction are charged
    */
-  record OfBatch(boolean isOldest, long transactionNumber, Owner owner) implements DedupToken {
-    public OfBatch(boolean isOldest) {
-      this(isOldest, 0, Owner.ANONYMOUS);
-    }
-
-    /** Creates the default token, which requires a new producer to start at sequence 0. */
-    public OfBatch() {
-      this(false);
-    }
-  }
+  record OfBatch(boolean isOldest, long transactionNumber, Owner owner) implements DedupToken {}
 }

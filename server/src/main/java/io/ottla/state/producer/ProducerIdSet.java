@@ -47,10 +47,6 @@ public final class ProducerIdSet {
     ranges.put(first, nextRangeLast == null ? id : nextRangeLast);
   }
 
-  public boolean isEmpty() {
-    return ranges.isEmpty();
-  }
-
   /**
    * Merges the lowest ranges until at most {@code maxRanges} remain. This adds the ids between them
    * to the set.

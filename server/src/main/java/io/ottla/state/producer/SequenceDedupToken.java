@@ -32,12 +32,6 @@ public record SequenceDedupToken(
     this(producer, sequence, before, after, timestampMs, owner, Partitioning.NONE);
   }
 
-  /** Creates a token of the anonymous owner. */
-  public SequenceDedupToken(
-      ProducerKey producer, long sequence, Mark before, Mark after, long timestampMs) {
-    this(producer, sequence, before, after, timestampMs, Owner.ANONYMOUS);
-  }
-
   /** Returns a copy with the given default timestamp. */
   public SequenceDedupToken withTimestamp(long newTimestampMs) {
     return new SequenceDedupToken(

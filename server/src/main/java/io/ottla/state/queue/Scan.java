@@ -61,12 +61,7 @@ public record Scan(
    * @param errors where its filter failed, in offset order
    */
   public record QueueMatches(
-      long sourceId, long endOffset, List<Match> matches, List<ErrorRun> errors) {
-    /** Creates a result without filter errors. */
-    public QueueMatches(long sourceId, long endOffset, List<Match> matches) {
-      this(sourceId, endOffset, matches, List.of());
-    }
-  }
+      long sourceId, long endOffset, List<Match> matches, List<ErrorRun> errors) {}
 
   /**
    * Returns 63 bits of a key's SHA-256 hash, or {@link #NO_KEY} for null. Colliding keys would be

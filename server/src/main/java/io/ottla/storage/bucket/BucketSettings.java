@@ -24,17 +24,6 @@ public record BucketSettings(
     Duration scrubInterval) {
   private static final Duration MAX_COLLECTION_PERIOD = Duration.ofDays(1);
 
-  /** Returns the default settings for a store. */
-  public static BucketSettings of(ObjectStore store) {
-    return new BucketSettings(
-        new Bucket(store),
-        Duration.ofSeconds(5),
-        Duration.ofDays(3),
-        Optional.empty(),
-        1L << 30,
-        Duration.ofDays(7));
-  }
-
   /**
    * Returns the time between garbage collections, and between the snapshots of a group that
    * changes.
@@ -46,29 +35,5 @@ public record BucketSettings(
   /** Returns for how long a healthy backup may keep an event that has left the brokers' disks. */
   public Duration erasureDelay() {
     return backupRetention.plus(collectionPeriod().multipliedBy(2));
-  }
-
-  /** Returns a copy with the given time between restore points. */
-  public BucketSettings withBackupInterval(Duration interval) {
-    return new BucketSettings(
-        bucket, interval, backupRetention, localRetention, cacheBytes, scrubInterval);
-  }
-
-  /** Returns a copy with the given retention of restore points. */
-  public BucketSettings withBackupRetention(Duration retention) {
-    return new BucketSettings(
-        bucket, backupInterval, retention, localRetention, cacheBytes, scrubInterval);
-  }
-
-  /** Returns a copy with the given default of the local retention. */
-  public BucketSettings withLocalRetention(Optional<Duration> retention) {
-    return new BucketSettings(
-        bucket, backupInterval, backupRetention, retention, cacheBytes, scrubInterval);
-  }
-
-  /** Returns a copy with the given time between scrubs. */
-  public BucketSettings withScrubInterval(Duration interval) {
-    return new BucketSettings(
-        bucket, backupInterval, backupRetention, localRetention, cacheBytes, interval);
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.TakeSource.Take;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Appended;
 import io.ottla.state.datagroup.CommandResult.NotAppended;
@@ -213,7 +214,10 @@ class AccumulatorTest {
                 .map(
                     batch ->
                         new DataCommand.Append(
-                            TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch())))
+                            TOPIC,
+                            0,
+                            batch,
+                            Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS))))
                 .toList());
     next.succeed();
     assertThat(pending.getLast().await()).isEqualTo(new Appended(3));
@@ -284,7 +288,8 @@ class AccumulatorTest {
         TOPIC,
         0,
         new PartitionAppend.PrebuiltBatch(batch, List.of()),
-        new PartitionAppend.Condition.Deduplicated(new DedupToken.OfBatch()),
+        new PartitionAppend.Condition.Deduplicated(
+            new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS)),
         System.nanoTime() + timeoutNanos);
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.identity.FormatVersion;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -48,7 +48,8 @@ class ArchiveFormatsTest {
     golden.add("keys", String.join("\n", keys).replaceAll("[0-9a-f]{32}", "RANDOM"));
     golden.add("a restore point", ArchiveJson.encode(RESTORE_POINT));
     golden.add(
-        "a WAL entry", WalObject.encode(1, new Entry(2, 3, 4, ByteBuffer.wrap(new byte[] {5}))));
+        "a WAL entry",
+        WalObject.encode(1, TestEntries.of(2, 3, 4, ByteBuffer.wrap(new byte[] {5}))));
 
     assertThat(keys)
         .isNotEmpty()

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
 import io.ottla.replication.api.Checkpoint;
-import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupFuzzTarget;
 import io.ottla.state.metadata.MetadataCodec;
@@ -153,7 +153,7 @@ public final class BackupFuzzTargets {
   }
 
   private static byte[] walObject(int group, byte[] payload) {
-    return WalObject.encode(group, new Entry(1, 1, 1, ByteBuffer.wrap(payload)));
+    return WalObject.encode(group, TestEntries.of(1, 1, 1, ByteBuffer.wrap(payload)));
   }
 
   /** Applies the entries of the metadata group with consecutive indexes, and decodes the others. */
@@ -168,7 +168,7 @@ public final class BackupFuzzTargets {
               var _ =
                   group == 0
                       ? metadata.apply(
-                          new Entry(
+                          TestEntries.of(
                               index.incrementAndGet(), 1, entry.appendTimeMs(), entry.payload()))
                       : DataEntryCodec.decode(entry.payload());
             });

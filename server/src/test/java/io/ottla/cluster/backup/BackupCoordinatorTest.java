@@ -17,7 +17,6 @@ import io.ottla.cluster.backup.BackupRequest.Hold;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
 import io.ottla.cluster.backup.BackupStatus.State;
 import io.ottla.storage.bucket.BucketException;
-import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
@@ -25,6 +24,7 @@ import io.ottla.storage.bucket.FaultyStore.Request;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -119,7 +119,7 @@ class BackupCoordinatorTest {
   void oldestRestorePointOfAHealthyBackupMeetsTheErasureDeadline(int writePercent)
       throws IOException {
     Random random = new Random(Seeds.current());
-    long delayMs = BucketSettings.of(store).erasureDelay().toMillis();
+    long delayMs = TestBucketSettings.of(store).erasureDelay().toMillis();
 
     for (int hour = 0; hour < 12 * 24; hour++) {
       cluster.advance(Duration.ofHours(1));
@@ -763,7 +763,7 @@ class BackupCoordinatorTest {
             .toList();
     cluster.writeAndBackUp();
 
-    runIdleFor(BucketSettings.of(store).backupRetention().plusDays(2));
+    runIdleFor(TestBucketSettings.of(store).backupRetention().plusDays(2));
 
     assertThat(objects.list("")).doesNotContainAnyElementsOf(superseded);
   }

@@ -8,11 +8,11 @@ import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.state.metadata.BackupDamage;
-import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -70,7 +70,7 @@ class DamageMonitorTest {
         assertThat(read).contains(archive.directory() + "/" + object.key());
       }
     }
-    cluster.advance(BucketSettings.of(store).scrubInterval().minus(Duration.ofHours(1)));
+    cluster.advance(TestBucketSettings.of(store).scrubInterval().minus(Duration.ofHours(1)));
     cluster.monitorDamage();
     assertThat(store.requests()).hasSize(before + read.size());
   }

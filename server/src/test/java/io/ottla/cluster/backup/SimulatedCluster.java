@@ -14,6 +14,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;
 import io.ottla.replication.api.MissingEntryException;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.replication.api.WriteBarrier;
 import io.ottla.replication.rpc.RpcDispatcher;
 import io.ottla.state.datagroup.DataCommand;
@@ -27,6 +28,7 @@ import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -93,7 +95,7 @@ final class SimulatedCluster {
   SimulatedCluster(AtomicLong nowMs, ObjectStore... stores) {
     this.nowMs = nowMs;
     this.clock = GuardedClock.start(new Time(), Optional.empty());
-    this.settings = BucketSettings.of(stores[0]);
+    this.settings = TestBucketSettings.of(stores[0]);
     var brokers =
         IntStream.rangeClosed(1, 3)
             .mapToObj(id -> new ClusterIdentity.BrokerIdentity(id, "host", 1, 0))
@@ -172,7 +174,7 @@ final class SimulatedCluster {
     coordinator =
         new BackupCoordinator(
             nodes.getFirst(),
-            settings.withBackupInterval(backupInterval),
+            TestBucketSettings.withBackupInterval(settings, backupInterval),
             journals.getFirst().term,
             task -> executor.execute(task),
             BackupStatus.of(BackupStatus.State.STARTING));
@@ -336,7 +338,7 @@ final class SimulatedCluster {
           throw new MissingEntryException(index);
         }
         consumer.accept(
-            new Entry(
+            TestEntries.of(
                 index,
                 term,
                 0,

@@ -2,7 +2,7 @@ package io.ottla.cluster.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import java.nio.ByteBuffer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,7 +15,7 @@ class MetadataEntryCacheTest {
     var cache = new MetadataEntryCache();
 
     for (int index = 0; index < count; index++) {
-      var entry = new Entry(index + 1L, 1, 0, ByteBuffer.allocate(sizeBytes));
+      var entry = TestEntries.of(index + 1L, 1, 0, ByteBuffer.allocate(sizeBytes));
       cache.put(index, entry);
       cache.put(index, entry);
     }

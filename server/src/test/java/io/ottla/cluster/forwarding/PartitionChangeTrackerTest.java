@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChangesRequest;
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
@@ -16,6 +16,7 @@ import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionSummary;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.log.Logs;
 import io.ottla.storage.segment.OpenFileCache;
 import java.io.IOException;
@@ -109,13 +110,13 @@ class PartitionChangeTrackerTest {
       case 3 -> new DataCommand.AdvanceLogStartOffset(TOPIC, partition, random.nextInt(6));
       case 4, 5 -> new DataCommand.AlterPartition(TOPIC, partition, config(random.nextBoolean()));
       case 6 -> new DataCommand.RollSegment(TOPIC, partition, 0);
-      case 7 -> new DataCommand.AppendAt(TOPIC, partition, 0, Logs.batch(0, "x"));
+      case 7 -> new DataCommand.AppendAt(TOPIC, partition, 0, Logs.batch(0, "x"), List.of());
       default -> append(partition);
     };
   }
 
   private static PartitionConfig config(boolean isCompacted) {
-    return new PartitionConfig(600, Long.MAX_VALUE, -1, -1, isCompacted);
+    return TestPartitionConfigs.of(600, Long.MAX_VALUE, -1, -1, isCompacted);
   }
 
   private static DataCommand create(int partition) {
@@ -127,7 +128,7 @@ class PartitionChangeTrackerTest {
   }
 
   private void apply(DataCommand... commands) throws IOException {
-    stateMachine.apply(new Entry(++index, 1, 0, DataEntryCodec.encode(List.of(commands))));
+    stateMachine.apply(TestEntries.of(++index, 1, 0, DataEntryCodec.encode(List.of(commands))));
   }
 
   private LeaderReplica countingLeader() {

@@ -19,7 +19,10 @@ class KafkaPortsTest {
       String advertised, boolean isMultiNode, int firstPort, int expectedPort) {
     KafkaAddress address =
         new KafkaAddress(
-            "0.0.0.0", List.of(AdvertisedAddress.parse(advertised)), OptionalInt.of(9092));
+            "0.0.0.0",
+            List.of(AdvertisedAddress.parse(advertised)),
+            OptionalInt.of(9092),
+            List.of());
 
     assertThat(new KafkaPorts(address, firstPort, isMultiNode).desiredPort(5))
         .hasValue(expectedPort);

@@ -3,6 +3,7 @@ package io.ottla.cluster.listener;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.listener.PortAllocator.ClusterPorts;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,7 +14,11 @@ import org.junit.jupiter.api.Test;
 
 class PortAllocatorTest {
   private static final KafkaAddress DEFAULT_ADDRESS =
-      new KafkaAddress("127.0.0.1", "127.0.0.1", OptionalInt.of(9092));
+      new KafkaAddress(
+          "127.0.0.1",
+          List.of(new AdvertisedAddress("127.0.0.1", OptionalInt.empty())),
+          OptionalInt.of(9092),
+          List.of());
 
   private static PortAllocator choice(
       KafkaAddress address, List<Integer> ownPorts, ClusterPorts... otherClusters) {
@@ -37,7 +42,9 @@ class PortAllocatorTest {
         .isEqualTo(KafkaPorts.NONE);
     assertThat(choice(DEFAULT_ADDRESS, List.of(), otherCluster(9095, 1)).defaultSetting(true))
         .isEqualTo(KafkaPorts.DEFAULT);
-    assertThat(choice(KafkaAddress.withoutDefaultPort("127.0.0.1"), List.of()).defaultSetting(true))
+    assertThat(
+            choice(TestDeployment.kafkaWithoutDefaultPort("127.0.0.1"), List.of())
+                .defaultSetting(true))
         .isEqualTo(KafkaPorts.NONE);
   }
 

@@ -80,7 +80,7 @@ class ClockJumpTest {
 
   private DeploymentConfig config() {
     DeploymentConfig defaults = TestDeployment.config(data);
-    return new DeploymentConfig(
+    return TestDeployment.config(
         defaults.dataDirectories(),
         defaults.address(),
         defaults.disk(),
@@ -188,7 +188,8 @@ class ClockJumpTest {
     value(new CreateBackup(deployment, new Backups(deployment)).backUpTo("c1", location));
     value(deployment.deleteCluster("c1"));
     elapsedMs.addAndGet(YEAR_MS / 2);
-    var selector = new BackupSelector(Optional.of(location), Optional.empty(), Optional.empty());
+    var selector =
+        new BackupSelector(Optional.of(location), Optional.empty(), Optional.empty(), false);
     try (var coordinators = GroupCoordinators.start(deployment)) {
       value(
           new TestRestores(new RestoreBackup(deployment, coordinators, time))

@@ -6,6 +6,7 @@ import io.ottla.cluster.runtime.TestTime;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CompactionHistory;
 import io.ottla.state.datagroup.DataCommand;
@@ -14,10 +15,10 @@ import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.datagroup.PartitionReplica;
-import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RawBatches;
 import io.ottla.storage.record.RecordBatch;
@@ -84,7 +85,7 @@ class CompactionPassTest {
     keysByOffset.clear();
     apply(
         new DataCommand.CreatePartition(
-            TOPIC, "t", 0, new PartitionConfig(600, Long.MAX_VALUE, -1, -1, true)));
+            TOPIC, "t", 0, TestPartitionConfigs.of(600, Long.MAX_VALUE, -1, -1, true)));
     replica = stateMachine.partition(TOPIC, 0).orElseThrow();
   }
 
@@ -510,7 +511,7 @@ class CompactionPassTest {
     minDirtyRatio = 0;
     apply(
         new DataCommand.AlterPartition(
-            TOPIC, 0, new PartitionConfig(1 << 20, 1, retentionMs, -1, true, true)));
+            TOPIC, 0, TestPartitionConfigs.of(1 << 20, 1, retentionMs, -1, true, true)));
 
     for (int i = 0; i < 20; i++) {
       nowMs += TOMBSTONE_RETENTION_MS;
@@ -528,7 +529,7 @@ class CompactionPassTest {
   void rewritesSegmentWhoseOnlyObsoleteRecordsAreAborted() throws IOException {
     // This is how the reader returns an aborted batch.
     ByteBuffer withoutRecords = new RecordBatchBuilder(Compression.NONE).buildSparse(1);
-    apply(new DataCommand.AppendAt(TOPIC, 0, 0, withoutRecords));
+    apply(new DataCommand.AppendAt(TOPIC, 0, 0, withoutRecords, List.of()));
     roll();
 
     runPass(AMPLE_MEMORY_BYTES);
@@ -715,11 +716,11 @@ class CompactionPassTest {
   private void setSegmentBytes(long segmentBytes) throws IOException {
     apply(
         new DataCommand.AlterPartition(
-            TOPIC, 0, new PartitionConfig(segmentBytes, Long.MAX_VALUE, -1, -1, true)));
+            TOPIC, 0, TestPartitionConfigs.of(segmentBytes, Long.MAX_VALUE, -1, -1, true)));
   }
 
   private CommandResult apply(DataCommand command) throws IOException {
-    Entry entry = new Entry(++index, 1, nowMs, DataEntryCodec.encode(List.of(command)));
+    Entry entry = TestEntries.of(++index, 1, nowMs, DataEntryCodec.encode(List.of(command)));
     return stateMachine.apply(entry).getFirst();
   }
 

@@ -37,7 +37,9 @@ class ErasureSweeperTest {
       PartitionReplica replica =
           TestDeployment.awaitLeaderReplica(group).partition(topicId, 0).orElseThrow();
       for (int i = 0; i < 8; i++) {
-        submit(group, new DataCommand.AppendAt(topicId, 0, i, Logs.batch(0, "x".repeat(900_000))));
+        submit(
+            group,
+            new DataCommand.AppendAt(topicId, 0, i, Logs.batch(0, "x".repeat(900_000)), List.of()));
       }
       ErasureSweeper sweeper = sweeperWithoutSpaceForACopy(cluster, replica);
 

@@ -12,7 +12,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.ErasureDeadline;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.LeaderReplica;
-import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.log.Logs;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -112,7 +112,7 @@ class MaintenanceCostTest {
 
       submit(
           new DataCommand.AlterPartition(
-              topicId, 1, new PartitionConfig(600, Long.MAX_VALUE, -1, -1, false)));
+              topicId, 1, TestPartitionConfigs.of(600, Long.MAX_VALUE, -1, -1, false)));
 
       await().until(() -> leader().configs().equals(configs));
     }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.time.ClockReading;
 import io.ottla.state.limit.StateLimits;
-import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.Opens;
 import io.ottla.state.queue.QueueTable;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.UUID;
@@ -17,7 +17,7 @@ class QueueLossLogTest {
 
   @Test
   void logsOnlyLossesSinceThisNodeLeadsTheGroup() {
-    table.apply(new QueueKey(TOPIC, 0, 7), new QueueCommand.Open(0, false, 1), 0, 0);
+    table.apply(new QueueKey(TOPIC, 0, 7), Opens.of(0, false, 1), 0, 0);
     QueueLossLog log = new QueueLossLog(2000);
 
     trimAt(1000, 1);
@@ -39,7 +39,7 @@ class QueueLossLogTest {
 
   @Test
   void queuesAreVisitedOnlyAfterANewLoss() {
-    table.apply(new QueueKey(TOPIC, 0, 7), new QueueCommand.Open(0, false, 1), 0, 0);
+    table.apply(new QueueKey(TOPIC, 0, 7), Opens.of(0, false, 1), 0, 0);
     trimAt(1000, 1);
     assertThat(new QueueLossLog(0).takeChanges(1, table, ClockReading.of(0))).containsKey(7L);
 

@@ -2,7 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.limit.StateLimits;
@@ -86,6 +86,6 @@ class QueueReconcilerTest {
   }
 
   private void apply(MetadataCommand command) throws IOException {
-    metadata.apply(new Entry(++index, 1, 0, MetadataCodec.encode(command)));
+    metadata.apply(TestEntries.of(++index, 1, 0, MetadataCodec.encode(command)));
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.cluster.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
@@ -13,6 +13,7 @@ import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
@@ -91,7 +92,7 @@ class RetentionSweeperTest {
   }
 
   private static PartitionConfig config(boolean compacted, boolean retained) {
-    return new PartitionConfig(1, Long.MAX_VALUE, RETENTION_MS, -1, compacted, retained);
+    return TestPartitionConfigs.of(1, Long.MAX_VALUE, RETENTION_MS, -1, compacted, retained);
   }
 
   private void append() throws IOException {
@@ -102,6 +103,7 @@ class RetentionSweeperTest {
   }
 
   private void apply(DataCommand command) throws IOException {
-    stateMachine.apply(new Entry(nowMs + 1, 1, nowMs, DataEntryCodec.encode(List.of(command))));
+    stateMachine.apply(
+        TestEntries.of(nowMs + 1, 1, nowMs, DataEntryCodec.encode(List.of(command))));
   }
 }

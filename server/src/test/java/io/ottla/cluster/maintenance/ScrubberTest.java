@@ -4,16 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.TestTime;
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.datagroup.PartitionReplica;
-import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
@@ -60,7 +60,7 @@ class ScrubberTest {
             PartitionListener.NONE,
             OtherReplicas.NONE);
     group.restore(Optional.empty());
-    var config = new PartitionConfig(SEGMENT_BYTES, Long.MAX_VALUE, -1, -1, false);
+    var config = TestPartitionConfigs.of(SEGMENT_BYTES, Long.MAX_VALUE, -1, -1, false);
     for (int partition = 0; partition < PARTITIONS; partition++) {
       apply(new DataCommand.CreatePartition(TOPIC, "t", partition, config));
       for (int i = 0; i < 40; i++) {
@@ -200,7 +200,7 @@ class ScrubberTest {
   private void apply(DataCommand command) throws IOException {
     assertThat(
             group.apply(
-                new Entry(++index, 1, nowMs.get(), DataEntryCodec.encode(List.of(command)))))
+                TestEntries.of(++index, 1, nowMs.get(), DataEntryCodec.encode(List.of(command)))))
         .hasSize(1);
   }
 }

@@ -16,7 +16,6 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.CountingDataGroup;
-import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
 import io.ottla.platform.disk.SystemDisk;
@@ -344,7 +343,7 @@ class StateLimitsEnforcementTest {
   private TestDeployment open(MemoryBudget budget) throws IOException {
     TestDeployment deployment =
         TestDeployment.open(
-            new DeploymentConfig(
+            TestDeployment.config(
                 List.of(data),
                 "127.0.0.1",
                 8080,

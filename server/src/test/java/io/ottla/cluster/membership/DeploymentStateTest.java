@@ -7,7 +7,7 @@ import io.ottla.cluster.directory.identity.NodeIncarnations;
 import io.ottla.cluster.membership.DeploymentState.Created;
 import io.ottla.cluster.membership.DeploymentState.Rejected;
 import io.ottla.cluster.membership.DeploymentState.Result;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
@@ -44,7 +44,7 @@ class DeploymentStateTest {
 
   private Result apply(DeploymentCommand command) throws IOException {
     ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
-    return state.apply(new Entry(++index, 1, 7, payload));
+    return state.apply(TestEntries.of(++index, 1, 7, payload));
   }
 
   private DeploymentView view() {

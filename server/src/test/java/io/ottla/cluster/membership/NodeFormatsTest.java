@@ -7,7 +7,7 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Precedence;
@@ -126,7 +126,7 @@ class NodeFormatsTest {
       ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
       index++;
       golden.add("entry " + index, payload);
-      state.apply(new Entry(index, 1, 1_000, payload));
+      state.apply(TestEntries.of(index, 1, 1_000, payload));
     }
     golden.add("the state in a checkpoint", state.capture().state());
     SimulatedDisk disk = new SimulatedDisk();
@@ -140,7 +140,7 @@ class NodeFormatsTest {
       ByteBuffer payload =
           ByteBuffer.wrap(NodeJson.write(DeploymentCommand.updateTopology(command)));
       golden.add("entry " + ++index, payload);
-      assertThat(state.apply(new Entry(index, 1, 1_000, payload)))
+      assertThat(state.apply(TestEntries.of(index, 1, 1_000, payload)))
           .isNotInstanceOf(DeploymentState.Rejected.class);
       if (command instanceof TopologyCommand.BeginHandover
           || command instanceof TopologyCommand.RemoveNode) {
@@ -151,7 +151,7 @@ class NodeFormatsTest {
     for (DeploymentCommand command : SPLIT_COMMANDS) {
       ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
       golden.add("entry " + ++index, payload);
-      assertThat(state.apply(new Entry(index, 1, 1_000, payload)))
+      assertThat(state.apply(TestEntries.of(index, 1, 1_000, payload)))
           .isNotInstanceOf(DeploymentState.Rejected.class);
       if (command.identity().isPresent()) {
         golden.add("the state after it", state.capture().state());
@@ -162,14 +162,14 @@ class NodeFormatsTest {
       ByteBuffer payload =
           ByteBuffer.wrap(NodeJson.write(DeploymentCommand.updateTopology(command)));
       golden.add("entry " + ++index, payload);
-      assertThat(state.apply(new Entry(index, 1, 1_000, payload)))
+      assertThat(state.apply(TestEntries.of(index, 1, 1_000, payload)))
           .isNotInstanceOf(DeploymentState.Rejected.class);
       state.restore(Optional.of(state.capture().state()));
     }
     for (DeploymentCommand command : List.of(CLAIM, RESTORE)) {
       ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
       golden.add("entry " + ++index, payload);
-      state.apply(new Entry(index, 1, 1_000, payload));
+      state.apply(TestEntries.of(index, 1, 1_000, payload));
     }
     state.restore(Optional.of(state.capture().state()));
     golden.add("the state after it", state.capture().state());

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;
@@ -101,7 +101,7 @@ class RestoreCommitTest {
         || !record.hasEnded()
         || !record.isCommitted()
         || view.cluster(record.id()).isPresent()) {
-      state.apply(new Entry(++index, 1, 7, ByteBuffer.wrap(NodeJson.write(command))));
+      state.apply(TestEntries.of(++index, 1, 7, ByteBuffer.wrap(NodeJson.write(command))));
     }
   }
 }

@@ -69,7 +69,8 @@ class SlowNodesTest {
             new PeerFiles(
                 directory.resolve("node.pem"),
                 directory.resolve("node-key.pem"),
-                authority.certificate()),
+                authority.certificate(),
+                Optional.empty()),
             "127.0.0.1",
             ReloadListener.NONE);
     ports = FreePorts.find(3);

@@ -18,6 +18,7 @@ import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaFiles;
 import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.copy.DiskReserveException;
 import io.ottla.replication.copy.TransferSource;
@@ -30,10 +31,10 @@ import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
 import io.ottla.state.datagroup.SplitCheckpoints;
 import io.ottla.state.metadata.ClusterIdentity;
-import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -165,7 +166,7 @@ class SplitModelTest {
         switch (index) {
           case 0 ->
               new DataCommand.CreatePartition(
-                  TOPIC, "t", group, new PartitionConfig(200, 86_400_000, -1, -1, false));
+                  TOPIC, "t", group, TestPartitionConfigs.of(200, 86_400_000, -1, -1, false));
           case SPLIT_INDEX, SPLIT_INDEX + 2 ->
               new DataCommand.SplitGroup(
                   6, new TreeMap<>(Map.of(group + 3, List.of(new PartitionId(TOPIC, group)))));
@@ -176,7 +177,7 @@ class SplitModelTest {
             yield new DataCommand.Append(TOPIC, group, batch.build(), Optional.empty());
           }
         };
-    return new Entry(index, 1, 0, DataEntryCodec.encode(List.of(command)));
+    return TestEntries.of(index, 1, 0, DataEntryCodec.encode(List.of(command)));
   }
 
   private record SavedCheckpoint(int nextIndex, Optional<byte[]> state) {}

@@ -62,7 +62,7 @@ class GoldenBucketTest {
     try (var replay =
         new Replay(
             backup.chain(), directory.resolve("replay"), 0, ReplayMemory.of(Long.MAX_VALUE, 1))) {
-      replay.load(Set.of(1, 2, 3), RestoreProgress.NONE);
+      replay.load(Set.of(1, 2, 3), _ -> RestoreScope.ALL, RestoreProgress.NONE);
       neededBytes =
           replay.dataGroupNumbers().stream()
               .mapToLong(group -> StateUsage.bytesPerReplica(replay.dataGroup(group).usage()))

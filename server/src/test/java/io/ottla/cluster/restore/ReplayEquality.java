@@ -47,7 +47,7 @@ public final class ReplayEquality {
               directory,
               0,
               ReplayMemory.of(Long.MAX_VALUE, 1))) {
-        replay.load(Set.of(group), RestoreProgress.NONE);
+        replay.load(Set.of(group), _ -> RestoreScope.ALL, RestoreProgress.NONE);
         byte[] state =
             group == 0 ? replay.metadata().capture().state() : replay.closeDataGroup(group).state();
 

@@ -10,7 +10,7 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.Checkpoint;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
@@ -146,7 +146,8 @@ class ReplayMemoryTest {
 
   private static void apply(DataGroupStateMachine group, DataCommand command) throws IOException {
     group.apply(
-        new Entry(group.lastContentIndex() + 1, 1, 1, DataEntryCodec.encode(List.of(command))));
+        TestEntries.of(
+            group.lastContentIndex() + 1, 1, 1, DataEntryCodec.encode(List.of(command))));
   }
 
   private void forgeSection(int group, int tag, ByteBuffer section) throws IOException {
@@ -165,7 +166,7 @@ class ReplayMemoryTest {
                 directory.resolve("replay"),
                 2,
                 new ReplayMemory(Long.MAX_VALUE, LIMIT_BYTES))) {
-      replay.load(groups, RestoreProgress.NONE);
+      replay.load(groups, _ -> RestoreScope.ALL, RestoreProgress.NONE);
     }
   }
 }

@@ -15,6 +15,7 @@ import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.DataEntryCodec;
@@ -138,7 +139,7 @@ final class ScriptedBackup {
   }
 
   private void apply(int group, ByteBuffer payload) throws IOException {
-    Entry entry = new Entry(++indexes[group], 1, 1, payload);
+    Entry entry = TestEntries.of(++indexes[group], 1, 1, payload);
     wal.write(WalObject.encode(group, entry));
     groups.get(group).apply(entry);
   }
@@ -151,12 +152,13 @@ final class ScriptedBackup {
   void forge(DataCommand command) throws IOException {
     wal.write(
         WalObject.encode(
-            1, new Entry(++indexes[1], 1, 1, DataEntryCodec.encode(List.of(command)))));
+            1, TestEntries.of(++indexes[1], 1, 1, DataEntryCodec.encode(List.of(command)))));
   }
 
   /** Adds an entry to the WAL of the metadata group, without applying it. */
   void forge(MetadataCommand command) throws IOException {
-    wal.write(WalObject.encode(0, new Entry(++indexes[0], 1, 1, MetadataCodec.encode(command))));
+    wal.write(
+        WalObject.encode(0, TestEntries.of(++indexes[0], 1, 1, MetadataCodec.encode(command))));
   }
 
   /** Like {@link #forge(MetadataCommand)}, but adds the entry twice with the same index. */

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class BrokerSettingsTest {
   @Test
   void scrubRateIsPreservedWhenOtherSettingsChange() {
-    BrokerSettings settings = BrokerSettings.production();
+    BrokerSettings settings = TestDeployment.productionSettings();
     assertThat(settings.scrubBytesPerSecond()).isEqualTo(4 << 20);
 
     BrokerSettings slow = withScrubRate(settings, 1_000).withMemory(MemoryBudget.ofHeap(1 << 30));
@@ -21,7 +21,7 @@ class BrokerSettingsTest {
 
   @Test
   void rejectsZeroScrubRate() {
-    BrokerSettings settings = BrokerSettings.production();
+    BrokerSettings settings = TestDeployment.productionSettings();
 
     assertThatThrownBy(() -> withScrubRate(settings, 0))
         .isInstanceOf(IllegalArgumentException.class);

@@ -59,13 +59,13 @@ public final class ClientHeap {
     Path directory = Path.of(arguments[1]).toAbsolutePath();
     long startNanos = System.nanoTime();
     var config =
-        new DeploymentConfig(
+        TestDeployment.config(
             List.of(directory),
             "127.0.0.1",
             8080,
             new SystemDisk(),
             InstantSource.system(),
-            BrokerSettings.production());
+            TestDeployment.productionSettings());
     try (TestDeployment fixture = TestDeployment.open(config)) {
       fixture.awaitReady();
       report("ready", startNanos);

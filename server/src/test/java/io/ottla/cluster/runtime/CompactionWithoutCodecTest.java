@@ -153,7 +153,7 @@ class CompactionWithoutCodecTest {
   }
 
   private static DeploymentConfig config(Path data) {
-    return new DeploymentConfig(
+    return TestDeployment.config(
         List.of(data),
         "127.0.0.1",
         8080,

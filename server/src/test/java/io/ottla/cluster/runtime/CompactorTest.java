@@ -15,9 +15,9 @@ import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.fetch.FetchEvents;
-import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
 import io.ottla.service.fetch.ReadResolver;
+import io.ottla.service.fetch.TestFetchRequests;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.service.fetch.reader.ReadLimits;
@@ -227,7 +227,7 @@ class CompactorTest {
     FetchResult read =
         value(
             fetcher.fetch(
-                new FetchRequest(
+                TestFetchRequests.of(
                     Optional.empty(),
                     "t",
                     0,

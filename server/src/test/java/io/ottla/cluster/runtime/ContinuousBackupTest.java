@@ -35,6 +35,7 @@ import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -63,9 +64,9 @@ class ContinuousBackupTest {
 
   private TestDeployment open(String name) throws IOException {
     DeploymentConfig base = TestDeployment.config(directory.resolve(name));
-    BucketSettings bucket = BucketSettings.of(store).withBackupInterval(Duration.ofHours(1));
+    BucketSettings bucket = TestBucketSettings.of(store, Duration.ofHours(1));
     return TestDeployment.open(
-        new DeploymentConfig(
+        TestDeployment.config(
             base.dataDirectories(),
             base.address(),
             base.disk(),

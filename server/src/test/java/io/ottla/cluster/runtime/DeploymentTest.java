@@ -174,13 +174,14 @@ class DeploymentTest {
             Duration.ofMillis(50));
     try (var deployment =
         Deployment.open(
-            new DeploymentConfig(
+            TestDeployment.config(
                 defaults.dataDirectories(),
                 "127.0.0.1",
                 8080,
                 defaults.disk(),
                 defaults.clock(),
-                settings))) {
+                settings),
+            Optional::empty)) {
       var clusters = new Clusters(deployment);
       value(clusters.create(TestDeployment.clusterRequest("c1", 1)));
 
@@ -260,7 +261,7 @@ class DeploymentTest {
 
   @Test
   void creationThatAStopInterruptsIsCompletedAfterTheRestart() throws IOException {
-    Deployment first = Deployment.open(TestDeployment.config(data));
+    Deployment first = Deployment.open(TestDeployment.config(data), Optional::empty);
     ClusterIdentity identity =
         first.creator().preview(Optional.empty()).orElseThrow().identity().orElseThrow();
     value(

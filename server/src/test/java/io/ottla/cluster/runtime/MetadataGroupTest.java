@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
@@ -132,7 +132,7 @@ class MetadataGroupTest {
 
     private static MetadataResult apply(ByteBuffer payload) {
       try {
-        return new MetadataStateMachine(_ -> {}).apply(new Entry(2, 2, 0, payload));
+        return new MetadataStateMachine(_ -> {}).apply(TestEntries.of(2, 2, 0, payload));
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }

@@ -93,7 +93,7 @@ final class PowerFailureWorkload {
   /** Returns a configuration with short maintenance intervals. */
   static DeploymentConfig config(Disk disk, Path root) {
     DeploymentConfig defaults = TestDeployment.config(disk, root);
-    return new DeploymentConfig(
+    return TestDeployment.config(
         defaults.dataDirectories(),
         defaults.address().host(),
         defaults.address().port(),

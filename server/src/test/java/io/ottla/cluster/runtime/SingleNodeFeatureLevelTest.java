@@ -11,6 +11,7 @@ import io.ottla.service.admin.AdministerFeatures;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -57,7 +58,7 @@ class SingleNodeFeatureLevelTest {
   }
 
   private Deployment open() throws IOException {
-    return Deployment.open(TestDeployment.config(data));
+    return Deployment.open(TestDeployment.config(data), Optional::empty);
   }
 
   private DeploymentFiles files() throws IOException {

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
@@ -57,7 +59,7 @@ public final class TestDeployment implements AutoCloseable {
   }
 
   public static TestDeployment open(DeploymentConfig config) throws IOException {
-    return new TestDeployment(Deployment.open(config));
+    return new TestDeployment(Deployment.open(config, Optional::empty));
   }
 
   public static DeploymentConfig config(Path... dataDirectories) {
@@ -74,13 +76,50 @@ public final class TestDeployment implements AutoCloseable {
    */
   public static DeploymentConfig config(
       Disk disk, InstantSource clock, BrokerSettings settings, Path... dataDirectories) {
-    return new DeploymentConfig(
+    return config(
         List.of(dataDirectories),
-        new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
+        new ServerAddress("127.0.0.1", 8080, kafkaWithoutDefaultPort("127.0.0.1")),
         disk,
         clock,
         settings,
         NO_RESERVE);
+  }
+
+  /** Returns a configuration that is neither for development nor in safe mode. */
+  public static DeploymentConfig config(
+      List<Path> dataDirectories,
+      ServerAddress address,
+      Disk disk,
+      InstantSource clock,
+      BrokerSettings settings,
+      DiskReserve reserve) {
+    return new DeploymentConfig(
+        dataDirectories,
+        address,
+        disk,
+        clock,
+        settings,
+        reserve,
+        /* isDev= */ false,
+        /* isSafeMode= */ false);
+  }
+
+  /** Returns a configuration with the default disk reserve and no default Kafka port. */
+  public static DeploymentConfig config(
+      List<Path> dataDirectories,
+      String host,
+      int port,
+      Disk disk,
+      InstantSource clock,
+      BrokerSettings settings) {
+    var address = new ServerAddress(host, port, kafkaWithoutDefaultPort(host));
+    return config(dataDirectories, address, disk, clock, settings, DiskReserve.automatic());
+  }
+
+  /** Returns a Kafka address with which clusters get ports only if they request them. */
+  public static KafkaAddress kafkaWithoutDefaultPort(String host) {
+    var advertised = new AdvertisedAddress(host, OptionalInt.empty());
+    return new KafkaAddress(host, List.of(advertised), OptionalInt.empty(), List.of());
   }
 
   /**
@@ -88,7 +127,7 @@ public final class TestDeployment implements AutoCloseable {
    * writes to the catalog.
    */
   static DeploymentConfig configWithReserve(Disk disk, Path... dataDirectories) {
-    return new DeploymentConfig(
+    return config(
         List.of(dataDirectories),
         "127.0.0.1",
         8080,
@@ -109,6 +148,11 @@ public final class TestDeployment implements AutoCloseable {
   /** Like {@link #settings()}, with the given replication settings. */
   public static BrokerSettings settings(ReplicationSettings replication) {
     return new BrokerSettings(replication, 100, 50, SHORT_INTERVAL, Duration.ofHours(1));
+  }
+
+  /** Returns the production settings, with memory limits derived from the heap size. */
+  public static BrokerSettings productionSettings() {
+    return BrokerSettings.production(MemoryBudget.ofThisProcess(), Integer.MAX_VALUE, 1_000);
   }
 
   /** Opens a deployment that takes checkpoints only on a clean shutdown. */

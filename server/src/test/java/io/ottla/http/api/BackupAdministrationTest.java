@@ -13,6 +13,7 @@ import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -159,7 +160,8 @@ class BackupAdministrationTest {
   @Test
   @Tag("soak")
   void failedGarbageCollectionIsVisibleWhileRestorePointsContinue() throws IOException {
-    BucketSettings bucket = BucketSettings.of(store).withBackupRetention(Duration.ofSeconds(1));
+    BucketSettings bucket =
+        TestBucketSettings.withBackupRetention(TestBucketSettings.of(store), Duration.ofSeconds(1));
     try (var server = EmbeddedDeployment.open(directory, settings(bucket))) {
       Api api = server.api();
       api.post("/cluster", CLUSTER).ok(201);
@@ -190,7 +192,12 @@ class BackupAdministrationTest {
     store.inject(Fault.UNAVAILABLE, _ -> !isAvailable.get());
     try (var nodes =
         EmbeddedNodes.bootstrap(
-            directory, settings(BucketSettings.of(store)), Build.CURRENT, clock, clock, clock)) {
+            directory,
+            settings(TestBucketSettings.of(store)),
+            Build.CURRENT,
+            clock,
+            clock,
+            clock)) {
       nodes.createCluster("c1");
       Api api = nodes.api(nodes.controllerId() % 3 + 1);
       api.post("/topic", "{\"name\":\"t\",\"partitions\":3}").ok(201);
@@ -227,7 +234,7 @@ class BackupAdministrationTest {
   @Tag("soak")
   void backsUpAndRestoresAfterTheMetadataLeaderHasMoved() throws Exception {
     InstantSource clock = InstantSource.system();
-    BrokerSettings settings = settings(BucketSettings.of(store));
+    BrokerSettings settings = settings(TestBucketSettings.of(store));
     try (var nodes =
         EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock)) {
       nodes.createCluster("c1");
@@ -271,7 +278,7 @@ class BackupAdministrationTest {
   private static BrokerSettings settings(BucketSettings bucket) {
     Duration interval = Duration.ofMillis(200);
     return new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
-        .withBucket(bucket.withBackupInterval(interval));
+        .withBucket(TestBucketSettings.withBackupInterval(bucket, interval));
   }
 
   @ParameterizedTest

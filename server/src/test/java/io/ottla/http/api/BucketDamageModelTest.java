@@ -33,6 +33,7 @@ import io.ottla.state.producer.DedupToken;
 import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionalId;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -116,12 +117,12 @@ class BucketDamageModelTest {
     String key = chooseObject(target, target.isAbortIndex() ? ABORT_INDEX : segment, random);
     bucket.damage(damage, key, random.nextInt(bucket.objects.get(key).length));
 
-    var settings = bucket.settings().withScrubInterval(Duration.ofMillis(200));
+    var settings = TestBucketSettings.withScrubInterval(bucket.settings(), Duration.ofMillis(200));
     try (var server =
         DamagedBucket.open(
             directory,
             target == Target.DUE_SEGMENT
-                ? settings.withLocalRetention(Optional.of(Duration.ZERO))
+                ? TestBucketSettings.withLocalRetention(settings, Optional.of(Duration.ZERO))
                 : settings)) {
       Api api = server.api();
       JsonNode status = awaitScrubAndRepair(api);

@@ -4,7 +4,7 @@ import static io.ottla.http.api.TieredTopic.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
 import java.io.IOException;
@@ -42,7 +42,8 @@ class ColdReadBenchmark {
   @Test
   void readSequentially(@TempDir Path directory) throws IOException {
     var bucket = new FaultyStore(new DirectoryStore(directory.resolve("bucket")));
-    var settings = BrokerSettings.production().withBucket(TieredTopic.eagerSettings(bucket));
+    var settings =
+        TestDeployment.productionSettings().withBucket(TieredTopic.eagerSettings(bucket));
     try (var server = EmbeddedDeployment.open(directory.resolve("data"), settings)) {
       TieredTopic topic = fill(server.api());
       for (int i = 0; i < WARM_UP_READS; i++) {

@@ -14,6 +14,7 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ final class DamagedBucket {
 
   /** Returns the default settings, except that restore points follow each other quickly. */
   BucketSettings settings() {
-    return BucketSettings.of(store).withBackupInterval(Duration.ofMillis(100));
+    return TestBucketSettings.of(store, Duration.ofMillis(100));
   }
 
   static EmbeddedDeployment open(Path directory, BucketSettings settings) throws IOException {

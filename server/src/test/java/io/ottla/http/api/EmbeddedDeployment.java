@@ -1,14 +1,15 @@
 package io.ottla.http.api;
 
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.DeploymentConfig;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
+import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
@@ -22,6 +23,7 @@ import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -74,30 +76,25 @@ final class EmbeddedDeployment implements AutoCloseable {
         dataDirectory,
         new SystemDisk(),
         reserve,
-        new HttpServer.Config("127.0.0.1", 0)
-            .withSecurity(
-                new HttpServer.Security(
-                    AuthenticatorChain.OPEN,
-                    Optional.of(new Tokens(tokens, InstantSource.system())),
-                    Optional.empty(),
-                    AllowedOrigins.of("127.0.0.1"),
-                    new AuditLog())));
+        TestHttpConfigs.of(
+            new HttpServer.Security(
+                AuthenticatorChain.OPEN,
+                Optional.of(new Tokens(tokens, InstantSource.system())),
+                Optional.empty(),
+                AllowedOrigins.of("127.0.0.1"),
+                new AuditLog())));
   }
 
   /** Opens a deployment on the given disk, without token routes. */
   static EmbeddedDeployment open(Path dataDirectory, Disk disk) throws IOException {
-    return open(
-        dataDirectory, disk, DiskReserve.automatic(), new HttpServer.Config("127.0.0.1", 0));
+    return open(dataDirectory, disk, DiskReserve.automatic(), TestHttpConfigs.loopback());
   }
 
   /** Opens a deployment with the given security configuration. */
   static EmbeddedDeployment open(Path dataDirectory, HttpServer.Security security)
       throws IOException {
     return open(
-        dataDirectory,
-        new SystemDisk(),
-        DiskReserve.automatic(),
-        new HttpServer.Config("127.0.0.1", 0).withSecurity(security));
+        dataDirectory, new SystemDisk(), DiskReserve.automatic(), TestHttpConfigs.of(security));
   }
 
   /** Opens a deployment with the given replication and maintenance settings. */
@@ -106,7 +103,7 @@ final class EmbeddedDeployment implements AutoCloseable {
         dataDirectory,
         new SystemDisk(),
         DiskReserve.automatic(),
-        new HttpServer.Config("127.0.0.1", 0),
+        TestHttpConfigs.loopback(),
         settings);
   }
 
@@ -118,7 +115,7 @@ final class EmbeddedDeployment implements AutoCloseable {
         dataDirectory,
         disk,
         DiskReserve.automatic(),
-        new HttpServer.Config("127.0.0.1", 0),
+        TestHttpConfigs.loopback(),
         bucket.map(settings::withBucket).orElse(settings));
   }
 
@@ -137,13 +134,15 @@ final class EmbeddedDeployment implements AutoCloseable {
       throws IOException {
     return new EmbeddedDeployment(
         Deployment.open(
-            new DeploymentConfig(
+            TestDeployment.config(
                 List.of(dataDirectory),
-                new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
+                new ServerAddress(
+                    "127.0.0.1", 8080, TestDeployment.kafkaWithoutDefaultPort("127.0.0.1")),
                 disk,
                 InstantSource.system(),
                 settings,
-                reserve)),
+                reserve),
+            Optional::empty),
         config,
         config.security().authenticators().isOpen() ? Map.of() : namedFilters());
   }
@@ -155,14 +154,16 @@ final class EmbeddedDeployment implements AutoCloseable {
         Deployment.open(
             new DeploymentConfig(
                 List.of(dataDirectory),
-                new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
+                new ServerAddress(
+                    "127.0.0.1", 8080, TestDeployment.kafkaWithoutDefaultPort("127.0.0.1")),
                 new SystemDisk(),
                 InstantSource.system(),
                 settings,
                 DiskReserve.automatic(),
                 /* isDev= */ false,
-                /* isSafeMode= */ true)),
-        new HttpServer.Config("127.0.0.1", 0),
+                /* isSafeMode= */ true),
+            Optional::empty),
+        TestHttpConfigs.loopback(),
         Map.of());
   }
 
@@ -171,8 +172,7 @@ final class EmbeddedDeployment implements AutoCloseable {
       throws IOException {
     Duration interval = Duration.ofMillis(100);
     return open(
-        dataDirectory,
-        settings(interval).withBucket(BucketSettings.of(store).withBackupInterval(interval)));
+        dataDirectory, settings(interval).withBucket(TestBucketSettings.of(store, interval)));
   }
 
   static BrokerSettings settings(Duration retentionInterval) {

@@ -3,7 +3,6 @@ package io.ottla.http.api;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.membership.DeploymentView;
@@ -14,8 +13,10 @@ import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.DeploymentConfig;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.server.StableLeaders;
+import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
@@ -61,13 +62,15 @@ final class EmbeddedNodes implements AutoCloseable {
         BrokerSettings settings,
         EmbeddedNodes nodes)
         throws IOException {
-      HttpServer server = HttpServer.start(new HttpServer.Config("127.0.0.1", 0));
+      HttpServer server = HttpServer.start(TestHttpConfigs.loopback());
       Deployment deployment =
           Deployment.open(
               new DeploymentConfig(
                   List.of(directory),
                   new ServerAddress(
-                      "127.0.0.1", server.port(), KafkaAddress.withoutDefaultPort("127.0.0.1")),
+                      "127.0.0.1",
+                      server.port(),
+                      TestDeployment.kafkaWithoutDefaultPort("127.0.0.1")),
                   nodes.disk,
                   clock,
                   settings,

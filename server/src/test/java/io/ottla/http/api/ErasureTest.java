@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -68,7 +69,7 @@ class ErasureTest {
   @Test
   @Tag("soak")
   void deletedEventsLeaveAllFilesOfABusyServerAfterARestart() throws IOException {
-    try (var server = EmbeddedDeployment.open(data, BrokerSettings.production())) {
+    try (var server = EmbeddedDeployment.open(data, TestDeployment.productionSettings())) {
       server.api().post("/cluster", "{\"name\":\"c\"}").ok(201);
       publishMarkers(server.api());
       deleteMarkers(server.api());
@@ -93,7 +94,7 @@ class ErasureTest {
   void stoppedNodeDoesNotDelayTheOthersAndErasesWhenItReturns() throws Exception {
     InstantSource clock = InstantSource.system();
     BrokerSettings settings =
-        BrokerSettings.production().withErasureDeadline(Duration.ofSeconds(16));
+        TestDeployment.productionSettings().withErasureDeadline(Duration.ofSeconds(16));
     try (var nodes = EmbeddedNodes.bootstrap(data, settings, Build.CURRENT, clock, clock, clock)) {
       nodes.createCluster("c");
       nodes.moveControllerTo(1);

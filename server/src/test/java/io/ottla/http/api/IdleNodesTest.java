@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.membership.PeerServices;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.TestDeployment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -30,7 +30,7 @@ class IdleNodesTest {
     InstantSource clock = InstantSource.system();
     nodes =
         EmbeddedNodes.bootstrap(
-            directory, BrokerSettings.production(), Build.CURRENT, clock, clock, clock);
+            directory, TestDeployment.productionSettings(), Build.CURRENT, clock, clock, clock);
     nodes.createCluster("first");
   }
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.concurrent.IdleTracker;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -25,7 +25,7 @@ class IdleTasksTest {
     InstantSource clock = InstantSource.system();
     try (var nodes =
         EmbeddedNodes.bootstrap(
-            directory, BrokerSettings.production(), Build.CURRENT, clock, clock, clock)) {
+            directory, TestDeployment.productionSettings(), Build.CURRENT, clock, clock, clock)) {
       nodes.createCluster("idle");
       create(nodes, "/topic", "{'name':'wide','partitions':30}");
       for (int i = 0; i < 5; i++) {

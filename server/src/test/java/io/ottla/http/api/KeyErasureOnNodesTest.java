@@ -5,11 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -134,7 +136,10 @@ class KeyErasureOnNodesTest {
         Collections.nCopies(5, InstantSource.system()).toArray(InstantSource[]::new);
     try (var nodes =
         EmbeddedNodes.bootstrap(
-            directory, BrokerSettings.production().withBucket(bucket), Build.CURRENT, clocks)) {
+            directory,
+            TestDeployment.productionSettings().withBucket(bucket),
+            Build.CURRENT,
+            clocks)) {
       var topic = new ErasableTopic(nodes.api(1));
       nodes.awaitInSync();
       await()
@@ -178,12 +183,13 @@ class KeyErasureOnNodesTest {
   private EmbeddedNodes bootstrap(FaultyStore bucket) throws Exception {
     InstantSource clock = InstantSource.system();
     BrokerSettings settings =
-        BrokerSettings.production()
+        TestDeployment.productionSettings()
             .withErasureDeadline(Duration.ofSeconds(24))
             .withBucket(
-                TieredTopic.eagerSettings(bucket)
-                    .withBackupInterval(Duration.ofMillis(500))
-                    .withBackupRetention(Duration.ofSeconds(5)));
+                TestBucketSettings.withBackupRetention(
+                    TestBucketSettings.withBackupInterval(
+                        TieredTopic.eagerSettings(bucket), Duration.ofMillis(500)),
+                    Duration.ofSeconds(5)));
     return EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock);
   }
 

@@ -9,6 +9,7 @@ import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.cluster.runtime.OfflineRecovery;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
@@ -22,6 +23,7 @@ import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.DirectoryTrees;
 import java.io.IOException;
@@ -140,7 +142,7 @@ class KeyErasureTest {
   void forcedErasureCountsABacklogBeyondTheLimitOnChangesAndLeavesSpaceForOthers()
       throws IOException {
     BrokerSettings settings =
-        BrokerSettings.production().withMemory(MemoryBudget.ofHeap(133 << 20));
+        TestDeployment.productionSettings().withMemory(MemoryBudget.ofHeap(133 << 20));
     try (var server = EmbeddedDeployment.open(data, settings)) {
       var topic = new ErasableTopic(server.api());
       topic.send("POST", "/cluster", "{'name':'c','num_brokers':3}").ok(201);
@@ -187,7 +189,7 @@ class KeyErasureTest {
   @Tag("merge")
   void workerKeepsTheLeaseOfJobsThatAlternateWithErasedOffsets() throws IOException {
     BrokerSettings settings =
-        BrokerSettings.production().withMemory(MemoryBudget.ofHeap(133 << 20));
+        TestDeployment.productionSettings().withMemory(MemoryBudget.ofHeap(133 << 20));
     try (var server = EmbeddedDeployment.open(data, settings)) {
       var topic = new ErasableTopic(server.api());
       topic.send("POST", "/cluster", "{'name':'c','num_brokers':3}").ok(201);
@@ -271,7 +273,7 @@ class KeyErasureTest {
   @Tag("merge")
   void indexFilesThatCoverErasedEventsAreDeleted() throws IOException {
     BrokerSettings settings =
-        BrokerSettings.production().withErasureDeadline(Duration.ofSeconds(16));
+        TestDeployment.productionSettings().withErasureDeadline(Duration.ofSeconds(16));
     try (var server = EmbeddedDeployment.open(data, settings)) {
       ErasableTopic topic = createCluster(server).create(1, "none");
       topic.publish(0, 25);
@@ -351,7 +353,7 @@ class KeyErasureTest {
   @Test
   @Tag("merge")
   void everyRestoreRepeatsTheErasuresThatTheBucketKnows() throws IOException {
-    var bucket = BucketSettings.of(new MemoryStore()).withBackupInterval(Duration.ofHours(1));
+    var bucket = TestBucketSettings.of(new MemoryStore(), Duration.ofHours(1));
     String before;
     try (var server =
         EmbeddedDeployment.open(data.resolve("a"), new SystemDisk(), Optional.of(bucket))) {

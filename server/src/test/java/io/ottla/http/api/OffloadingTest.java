@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.platform.disk.DiskSpace;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -81,7 +82,9 @@ class OffloadingTest {
   @Test
   void flippedBitInAnUploadedSegmentLosesNoEvent() throws IOException {
     try (var server =
-        DamagedBucket.create(directory, bucket.settings().withLocalRetention(Optional.empty()))) {
+        DamagedBucket.create(
+            directory,
+            TestBucketSettings.withLocalRetention(bucket.settings(), Optional.empty()))) {
       TieredTopic topic = TieredTopic.create(server.api(), "t");
       DamagedBucket.awaitSnapshot(server, topic, 4);
       bucket.damageSegment(Damage.FLIPPED_BIT, topic, 0);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
@@ -82,7 +83,7 @@ class PrefixErasureTest {
   @BeforeEach
   void startNodes() throws Exception {
     InstantSource clock = InstantSource.system();
-    BrokerSettings production = BrokerSettings.production();
+    BrokerSettings production = TestDeployment.productionSettings();
     var settings =
         new BrokerSettings(
                 StableLeaders.settings(),

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.backup.BackupSelector;
@@ -16,6 +16,7 @@ import io.ottla.service.admin.backup.TestRestores;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,15 +53,15 @@ class RecoveryTimeBenchmark {
       offloadedTopicId = fillOffloadedTopic(server.api());
     }
     try (var server =
-        open(directory.resolve("lost"), BucketSettings.of(new DirectoryStore(bucket)))) {
+        open(directory.resolve("lost"), TestBucketSettings.of(new DirectoryStore(bucket)))) {
       endOffsets = fillLocalTopic(server);
     }
     new SystemDisk().deleteTree(directory.resolve("lost"));
     var slow = new FaultyStore(new DirectoryStore(bucket));
     slow.addLatency(REQUEST_LATENCY);
 
-    try (var server = open(directory.resolve("restored"), BucketSettings.of(slow))) {
-      var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
+    try (var server = open(directory.resolve("restored"), TestBucketSettings.of(slow))) {
+      var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty(), false);
       var restores = new TestRestores(server.services().restoreBackup());
       measure(
           "a cluster of " + LOCAL_MIB + " MiB",
@@ -158,7 +159,8 @@ class RecoveryTimeBenchmark {
   }
 
   private static EmbeddedDeployment open(Path directory, BucketSettings bucket) throws IOException {
-    return EmbeddedDeployment.open(directory, BrokerSettings.production().withBucket(bucket));
+    return EmbeddedDeployment.open(
+        directory, TestDeployment.productionSettings().withBucket(bucket));
   }
 
   private static Duration cpuTime() {

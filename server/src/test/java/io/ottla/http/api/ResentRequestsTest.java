@@ -12,6 +12,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -321,7 +322,7 @@ class ResentRequestsTest {
   }
 
   private BucketSettings manualBackups() {
-    return BucketSettings.of(bucket.store).withBackupInterval(Duration.ofHours(1));
+    return TestBucketSettings.of(bucket.store, Duration.ofHours(1));
   }
 
   private void start(BucketSettings settings, int brokers) throws IOException {

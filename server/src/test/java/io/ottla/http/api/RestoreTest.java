@@ -28,6 +28,7 @@ import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +53,7 @@ import tools.jackson.databind.JsonNode;
 @Tag("soak")
 class RestoreTest {
   private static final BackupSelector NEWEST =
-      new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
+      new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty(), false);
   private static final String NUMBERED_PUBLISH =
       "{'topic':'t','producer_id':%s,'sequence':1,'events':[{'value':1},{'value':2},{'value':3}]}";
 
@@ -71,7 +72,7 @@ class RestoreTest {
   @BeforeAll
   static void backUp(@TempDir Path data) throws IOException {
     MemoryStore store = new MemoryStore();
-    try (var server = EmbeddedDeployment.open(data, settings(BucketSettings.of(store)))) {
+    try (var server = EmbeddedDeployment.open(data, settings(TestBucketSettings.of(store)))) {
       Api api = server.api();
       post(api, "/cluster", "{'name':'c','num_brokers':1}").ok(201);
       post(
@@ -91,7 +92,10 @@ class RestoreTest {
       post(api, "/queue/q/ack", "{'reject':" + taken.get("lease") + "}").ok(200);
       beforeLastEvent =
           new BackupSelector(
-              Optional.empty(), Optional.empty(), Optional.of(backUpNow(server.deployment())));
+              Optional.empty(),
+              Optional.empty(),
+              Optional.of(backUpNow(server.deployment())),
+              false);
       publish(api, 4);
       backUpNow(server.deployment());
       original = store.copy();
@@ -195,7 +199,7 @@ class RestoreTest {
   void interruptedRestoreServesNothingChangesNothingAndCanBeRepeated() throws IOException {
     Path leftover = Files.createDirectories(directory.resolve(".restore/earlier"));
     FaultyStore faulty = new FaultyStore(store);
-    try (var server = EmbeddedDeployment.open(directory, settings(BucketSettings.of(faulty)))) {
+    try (var server = EmbeddedDeployment.open(directory, settings(TestBucketSettings.of(faulty)))) {
       assertThat(leftover).doesNotExist();
       faulty.injectFrom(Fault.SHORT_BODY, request -> request.key().contains("/wal/"));
       assertThat(error(restore(server.services(), NEWEST)).code())
@@ -235,7 +239,7 @@ class RestoreTest {
     var renamed =
         new RestoreBackup.RestoreRequest(
             Optional.of("other"), List.of("t"), Optional.of("copy"), Optional.empty(), false);
-    var source = new BackupSelector(Optional.empty(), Optional.of("c"), Optional.empty());
+    var source = new BackupSelector(Optional.empty(), Optional.of("c"), Optional.empty(), false);
     try (var server = open()) {
       Api api = server.api();
       var restores = new TestRestores(server.services().restoreBackup());
@@ -384,9 +388,8 @@ class RestoreTest {
     MemoryStore bucket = new MemoryStore();
     var tiered =
         settings(
-            BucketSettings.of(bucket)
-                .withBackupInterval(Duration.ofMillis(100))
-                .withLocalRetention(Optional.of(Duration.ZERO)));
+            TestBucketSettings.withLocalRetention(
+                TestBucketSettings.of(bucket, Duration.ofMillis(100)), Optional.of(Duration.ZERO)));
     var copy = new BucketUrl.Directory(directory.resolve("copy"));
     List<JsonNode> uids;
     try (var server = EmbeddedDeployment.open(directory.resolve("first"), tiered)) {
@@ -423,7 +426,8 @@ class RestoreTest {
     copyAndVerify(bucket, copy.open());
 
     try (var withoutBucket = EmbeddedDeployment.open(directory.resolve("second"))) {
-      var selector = new BackupSelector(Optional.of(copy), Optional.empty(), Optional.empty());
+      var selector =
+          new BackupSelector(Optional.of(copy), Optional.empty(), Optional.empty(), false);
       value(
           new TestRestores(withoutBucket.services().restoreBackup())
               .cluster(selector, false, false, RestoreProgress.NONE));
@@ -439,7 +443,7 @@ class RestoreTest {
     try (var nodes =
         EmbeddedNodes.bootstrap(
             directory,
-            settings(BucketSettings.of(new MemoryStore())),
+            settings(TestBucketSettings.of(new MemoryStore())),
             Build.CURRENT,
             clock,
             clock,
@@ -495,7 +499,12 @@ class RestoreTest {
     InstantSource clock = InstantSource.system();
     try (var nodes =
         EmbeddedNodes.bootstrap(
-            directory, settings(BucketSettings.of(store)), Build.CURRENT, clock, clock, clock)) {
+            directory,
+            settings(TestBucketSettings.of(store)),
+            Build.CURRENT,
+            clock,
+            clock,
+            clock)) {
       nodes.createCluster("d");
       Api follower = nodes.api(nodes.controllerId() % 3 + 1);
 
@@ -513,7 +522,7 @@ class RestoreTest {
     InstantSource clock = InstantSource.system();
     BrokerSettings settings =
         EmbeddedNodes.settingsWith(StableLeaders.settings())
-            .withBucket(BucketSettings.of(new MemoryStore()));
+            .withBucket(TestBucketSettings.of(new MemoryStore()));
     try (var nodes =
         EmbeddedNodes.bootstrap(directory, settings, Build.CURRENT, clock, clock, clock)) {
       nodes.createCluster("c");
@@ -548,7 +557,7 @@ class RestoreTest {
 
   @Test
   void restoreCompletesAlthoughTwoNodesRestartBeforeItIsCommitted() throws Exception {
-    BrokerSettings settings = settings(BucketSettings.of(new MemoryStore()));
+    BrokerSettings settings = settings(TestBucketSettings.of(new MemoryStore()));
     try (var single = EmbeddedDeployment.open(directory.resolve("single"), settings)) {
       post(single.api(), "/cluster", "{'name':'c','num_brokers':3}").ok(201);
       post(single.api(), "/topic", "{'name':'t','partitions':1}").ok(201);
@@ -581,7 +590,7 @@ class RestoreTest {
   }
 
   private EmbeddedDeployment open() throws IOException {
-    return EmbeddedDeployment.open(directory, settings(BucketSettings.of(store)));
+    return EmbeddedDeployment.open(directory, settings(TestBucketSettings.of(store)));
   }
 
   private static BrokerSettings settings(BucketSettings bucket) {

@@ -20,6 +20,7 @@ import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
@@ -57,8 +58,7 @@ class RewindTest {
   private final FaultyStore faulty = new FaultyStore(store);
 
   /** Restore points are written on demand. */
-  private final BucketSettings bucket =
-      BucketSettings.of(faulty).withBackupInterval(Duration.ofHours(1));
+  private final BucketSettings bucket = TestBucketSettings.of(faulty, Duration.ofHours(1));
 
   @TempDir private Path directory;
 
@@ -449,7 +449,8 @@ class RewindTest {
 
   private static String startRewind(Services services, String time, RestoreProgress listener) {
     var selector =
-        new BackupSelector(Optional.empty(), Optional.of("c"), Optional.of(Instant.parse(time)));
+        new BackupSelector(
+            Optional.empty(), Optional.of("c"), Optional.of(Instant.parse(time)), false);
     var request = new RestoreBackup.ClusterRequest(false, false, true, false);
     return value(services.restoreBackup().restoreCluster(selector, request, false, listener))
         .record()

@@ -8,8 +8,8 @@ import io.ottla.cluster.maintenance.MaintenanceStats;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.http.server.StableLeaders;
-import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,8 +44,7 @@ class SafeModeTest {
   void operatorRemovesTheCauseWhileNothingReadsEvents() throws IOException {
     BrokerSettings settings =
         EmbeddedNodes.settingsWith(StableLeaders.settings())
-            .withBucket(
-                BucketSettings.of(new MemoryStore()).withBackupInterval(Duration.ofMillis(100)));
+            .withBucket(TestBucketSettings.of(new MemoryStore(), Duration.ofMillis(100)));
     try (var normal = EmbeddedDeployment.open(directory, settings)) {
       post(normal.api(), "/cluster", "{'name':'c1','num_brokers':1}");
       for (String topic : List.of("good", "bad")) {

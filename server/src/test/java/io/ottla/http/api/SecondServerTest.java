@@ -11,6 +11,7 @@ import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +44,9 @@ class SecondServerTest {
     return EmbeddedDeployment.open(
         data,
         new BrokerSettings(ReplicationSettings.production(), 100, 50, interval, interval)
-            .withBucket(TieredTopic.eagerSettings(bucket).withBackupRetention(retention)));
+            .withBucket(
+                TestBucketSettings.withBackupRetention(
+                    TieredTopic.eagerSettings(bucket), retention)));
   }
 
   static void createHistory(Api api) {

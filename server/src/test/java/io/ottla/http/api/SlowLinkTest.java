@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.storage.bucket.BucketSettings;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.storage.bucket.SlowLinkStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.LoadPause;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -50,7 +50,8 @@ class SlowLinkTest {
     try (var store = new SlowLinkStore(S3_TIMEOUT);
         var server =
             EmbeddedDeployment.open(
-                directory, BrokerSettings.production().withBucket(BucketSettings.of(store)));
+                directory,
+                TestDeployment.productionSettings().withBucket(TestBucketSettings.of(store)));
         var executor = Executors.newVirtualThreadPerTaskExecutor()) {
       Api api = server.api();
       api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);

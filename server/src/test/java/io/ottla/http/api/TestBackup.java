@@ -33,7 +33,7 @@ record TestBackup(Path directory) {
 
   BackupSelector selector() {
     return new BackupSelector(
-        Optional.of(new BucketUrl.Directory(directory)), Optional.empty(), Optional.empty());
+        Optional.of(new BucketUrl.Directory(directory)), Optional.empty(), Optional.empty(), false);
   }
 
   private String url() {

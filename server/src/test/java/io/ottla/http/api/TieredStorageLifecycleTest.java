@@ -22,6 +22,7 @@ import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -56,7 +57,8 @@ class TieredStorageLifecycleTest {
 
   @Test
   void diskBelowItsReserveOffloadsBeforeTheLocalRetentionEnds() throws IOException {
-    try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
+    try (var server =
+        open(TestBucketSettings.withLocalRetention(eager, Optional.of(Duration.ofDays(1))))) {
       TieredTopic topic = createTopic(server);
       assertThat(topic.sizes("remote_bytes")).containsOnly(0L);
 
@@ -88,7 +90,8 @@ class TieredStorageLifecycleTest {
 
   @Test
   void nearlyFullDiskRollsAndOffloadsALargeActiveSegment() throws IOException {
-    try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
+    try (var server =
+        open(TestBucketSettings.withLocalRetention(eager, Optional.of(Duration.ofDays(1))))) {
       Api api = server.api();
       api.post("/cluster", SINGLE_BROKER).ok(201);
       createLargeTopic(api, "t");
@@ -172,7 +175,8 @@ class TieredStorageLifecycleTest {
     Files.write(oldest, bytes);
     disk.setSpace(_ -> new DiskSpace(1_999, 10_000)); // One segment would free enough.
 
-    try (var server = open(eager.withLocalRetention(Optional.of(Duration.ofDays(1))))) {
+    try (var server =
+        open(TestBucketSettings.withLocalRetention(eager, Optional.of(Duration.ofDays(1))))) {
       var topic = new TieredTopic(server.api(), "t");
 
       eventually(() -> assertThat(topic.sizes("remote_bytes")).anyMatch(size -> size > 0));
@@ -191,7 +195,7 @@ class TieredStorageLifecycleTest {
 
     disk.deleteTree(directory.resolve("c1/broker-2"));
     bucket.inject(Fault.UNAVAILABLE);
-    try (var server = open(eager.withLocalRetention(Optional.empty()))) {
+    try (var server = open(TestBucketSettings.withLocalRetention(eager, Optional.empty()))) {
       var topic = new TieredTopic(server.api(), "t");
       eventually(() -> assertThat(topic.sizes("remote_bytes")).hasSize(3).doesNotContain(0L));
       awaitEqualReplicas(server.api());

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.ObjectStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,9 +26,8 @@ record TieredTopic(Api api, String name) {
 
   /** Returns settings with which closed segments are offloaded at once. */
   static BucketSettings eagerSettings(ObjectStore store) {
-    return BucketSettings.of(store)
-        .withBackupInterval(Duration.ofMillis(100))
-        .withLocalRetention(Optional.of(Duration.ZERO));
+    return TestBucketSettings.withLocalRetention(
+        TestBucketSettings.of(store, Duration.ofMillis(100)), Optional.of(Duration.ZERO));
   }
 
   /** Creates the topic, and publishes {@link #EVENTS} events. */

@@ -3,10 +3,10 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,7 +48,7 @@ class UndoLossTest {
         EmbeddedDeployment.open(
             directory,
             EmbeddedDeployment.settings(Duration.ofHours(1))
-                .withBucket(BucketSettings.of(STORE).withBackupInterval(Duration.ofHours(1))));
+                .withBucket(TestBucketSettings.of(STORE, Duration.ofHours(1))));
     server.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":3}").ok(201);
   }
 

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.http.server.HttpServer;
+import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Authentication;
@@ -71,7 +72,7 @@ class WebhookLookupsTest {
     server =
         new EmbeddedDeployment(
             deployment.deployment(),
-            new HttpServer.Config("127.0.0.1", 0).withSecurity(security),
+            TestHttpConfigs.of(security),
             Services.of(
                 deployment.deployment(),
                 InstantSource.system(),

@@ -6,22 +6,21 @@ import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.runtime.DeploymentConfig;
-import io.ottla.http.server.HttpServer;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.http.server.StableLeaders;
+import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.TestRestores;
-import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -161,7 +160,8 @@ class WrongClockTest {
   void aRestoreContinuesDueTimesLeasesAndRetentionAfterACorrectedClock(int errorHours)
       throws IOException {
     var machine = new Machine(Duration.ofHours(errorHours), false);
-    try (var server = open(machine, settings().withBucket(BucketSettings.of(new MemoryStore())))) {
+    try (var server =
+        open(machine, settings().withBucket(TestBucketSettings.of(new MemoryStore())))) {
       Api api = server.api();
       createQueue(api);
       machine.error = Duration.ZERO;
@@ -179,7 +179,7 @@ class WrongClockTest {
           .isPresent();
       assertThat(server.deployment().deleteCluster("c").toOptional()).isPresent();
 
-      var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty());
+      var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty(), false);
       assertThat(
               new TestRestores(server.services().restoreBackup())
                   .cluster(newest, false, false, RestoreProgress.NONE)
@@ -349,19 +349,20 @@ class WrongClockTest {
 
   private EmbeddedDeployment open(Machine machine, BrokerSettings settings) throws IOException {
     var address =
-        new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1"));
+        new ServerAddress("127.0.0.1", 8080, TestDeployment.kafkaWithoutDefaultPort("127.0.0.1"));
     Deployment deployment =
         Deployment.open(
-            new DeploymentConfig(
+            TestDeployment.config(
                 List.of(directory),
                 address,
                 new SystemDisk(),
                 machine,
                 settings,
-                DiskReserve.automatic()));
+                DiskReserve.automatic()),
+            Optional::empty);
     return new EmbeddedDeployment(
         deployment,
-        new HttpServer.Config("127.0.0.1", 0),
+        TestHttpConfigs.loopback(),
         EmbeddedDeployment.startServices(deployment, machine, Map.of()));
   }
 

@@ -14,6 +14,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.BodyDecoderFuzzTargets;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.memory.MemoryReservation;
 import java.util.ArrayList;
 import java.util.List;
@@ -173,7 +174,7 @@ public final class JsonFuzzTargets {
   /** The input has two parts: a header on each line, and the body. */
   private static boolean parseBinaryCloudEvent(byte[] input) throws InvalidJsonException {
     List<byte[]> parts = FuzzInputs.split(input, 2);
-    RequestHeaders headers = RequestHeaders.of(FuzzInputs.headers(parts.get(0)));
+    RequestHeaders headers = TestHeaders.of(FuzzInputs.headers(parts.get(0)));
     return new CloudEventsParser(parts.get(1), parts.get(1).length, true)
             .parseBinary(headers)
             .value()

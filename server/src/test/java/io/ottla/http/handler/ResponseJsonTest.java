@@ -7,7 +7,8 @@ import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.routing.TestRequests;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.security.authorization.Owner;
@@ -75,7 +76,8 @@ class ResponseJsonTest {
           "liked", 1, OptionalLong.empty(), OptionalLong.empty(), 0, 0, 0, OptionalLong.of(0));
 
   private static String responseBody(RequestHandler handler) throws Exception {
-    Request request = new Request(List.of(), Map.of(), RequestHeaders.of(Map.of()), new byte[0], 0);
+    Request request =
+        TestRequests.anonymous(List.of(), Map.of(), TestHeaders.of(Map.of()), new byte[0], 0);
     return ((Reply.Buffered) handler.handle(request)).body().toString();
   }
 

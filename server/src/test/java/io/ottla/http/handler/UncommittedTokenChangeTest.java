@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.routing.TestRequests;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
@@ -44,7 +45,7 @@ class UncommittedTokenChangeTest {
 
   private static void assertNotCommitted(RequestHandler handler, Map<String, String> fields) {
     Request request =
-        new Request(List.of("me"), fields, RequestHeaders.of(Map.of()), new byte[0], 0);
+        TestRequests.anonymous(List.of("me"), fields, TestHeaders.of(Map.of()), new byte[0], 0);
 
     ProblemException exception =
         catchThrowableOfType(ProblemException.class, () -> handler.handle(request));

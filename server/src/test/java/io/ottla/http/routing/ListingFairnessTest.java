@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.wire.head.MediaType;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
@@ -67,7 +67,8 @@ class ListingFairnessTest {
 
   /** Starts a request, and returns once it is in its handler or waits for a permit. */
   private void start(Principal principal) {
-    var defaults = new Request(List.of(), Map.of(), RequestHeaders.of(Map.of()), new byte[0], 0);
+    var defaults =
+        TestRequests.anonymous(List.of(), Map.of(), TestHeaders.of(Map.of()), new byte[0], 0);
     var request =
         new Request(
             List.of(),

@@ -98,7 +98,7 @@ class AddressLimitsTest {
       AddressLimit addressStreams,
       Optional<TlsIdentity> tls,
       LongSupplier nanoTime) {
-    HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
+    HttpServer.Config defaults = TestHttpConfigs.loopback();
     HttpServer.ClientLimits limits =
         new HttpServer.ClientLimits(
             streams, connections, addressStreams, 1 << 20, HOUR, HOUR, HOUR);

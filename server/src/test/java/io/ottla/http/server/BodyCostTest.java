@@ -9,11 +9,12 @@ import io.ottla.http.codec.ValueLine;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
+import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.head.TestHeaders;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -131,7 +132,7 @@ class BodyCostTest {
   @Tag("merge")
   void routeCpuTimeIsLinearInBodySize(Route route) {
     List<String> parameters = List.of("7", "7", "7");
-    RequestHeaders headers = RequestHeaders.of(Map.of());
+    RequestHeaders headers = TestHeaders.of(Map.of());
     for (BodyHandler handling : route.handlers().values()) {
       if (handling instanceof BodyHandler.Buffered(RequestHandler handler, int _)) {
         BODIES.forEach(
@@ -141,7 +142,8 @@ class BodyCostTest {
                     body,
                     bytes ->
                         handler.handle(
-                            new Request(parameters, Map.of(), headers, bytes, bytes.length))));
+                            TestRequests.anonymous(
+                                parameters, Map.of(), headers, bytes, bytes.length))));
       }
     }
   }

@@ -59,7 +59,7 @@ class CrossSiteRequestsTest {
         new HttpServer.Security(
             authenticators, Optional.empty(), Optional.empty(), origins, new AuditLog());
     return HttpServer.start(
-        new HttpServer.Config("127.0.0.1", 0).withSecurity(security),
+        TestHttpConfigs.of(security),
         new RouteTable(
             List.of(
                 Route.of("GET", "/private", _ -> Reply.noContent()),

@@ -50,10 +50,14 @@ class DeduplicationParametersTest {
     try (var deployment = new EmptyDeployment(directory)) {
       var server =
           HttpServer.start(
-              new HttpServer.Config("127.0.0.1", 0),
+              TestHttpConfigs.loopback(),
               new RouteTable(deployment.routes()),
-              new SlowClientMonitor.HttpTimeouts(
-                  Duration.ofMinutes(1), Duration.ofMinutes(1), Duration.ofMinutes(1), 1 << 20));
+              SlowClientMonitor.start(
+                  new SlowClientMonitor.HttpTimeouts(
+                      Duration.ofMinutes(1),
+                      Duration.ofMinutes(1),
+                      Duration.ofMinutes(1),
+                      1 << 20)));
       try (var executor = Executors.newFixedThreadPool(16, Thread.ofVirtual().factory())) {
         List<Callable<Void>> probes = new ArrayList<>();
         for (Route route : deployment.routes()) {

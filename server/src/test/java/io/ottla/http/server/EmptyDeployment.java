@@ -2,7 +2,7 @@ package io.ottla.http.server;
 
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.runtime.DeploymentConfig;
+import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.routing.Route;
 import io.ottla.platform.disk.SystemDisk;
@@ -38,13 +38,14 @@ public final class EmptyDeployment implements AutoCloseable {
             Duration.ofMillis(50));
     deployment =
         Deployment.open(
-            new DeploymentConfig(
+            TestDeployment.config(
                 List.of(directory),
                 "127.0.0.1",
                 8080,
                 new SystemDisk(),
                 InstantSource.system(),
-                settings));
+                settings),
+            Optional::empty);
     services = TestServices.start(deployment);
     tokens =
         new Tokens(

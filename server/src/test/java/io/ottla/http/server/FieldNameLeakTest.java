@@ -9,8 +9,9 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
+import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.MediaType;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.head.TestHeaders;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,7 +59,7 @@ class FieldNameLeakTest {
     BodyHandler json = route.handlers().get(MediaType.JSON);
     byte[] bytes = body.getBytes(UTF_8);
     Request request =
-        new Request(List.of(), Map.of(), RequestHeaders.of(Map.of()), bytes, bytes.length);
+        TestRequests.anonymous(List.of(), Map.of(), TestHeaders.of(Map.of()), bytes, bytes.length);
     try {
       ((BodyHandler.Buffered) json).handler().handle(request);
       throw new AssertionError("request was not rejected");

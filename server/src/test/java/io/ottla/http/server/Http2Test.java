@@ -199,7 +199,7 @@ class Http2Test {
       assertThat(post(client, 0).body()).isEqualTo("0\n");
       assertThat(tooLarge.statusCode()).isEqualTo(413);
       assertThat(tooLarge.body()).contains("body_too_large", "\"may_be_appended\":false");
-      await().until(() -> server.reservedRequestBytes() == 0);
+      await().until(() -> server.requestPool().reservedBytes() == 0);
     }
   }
 
@@ -483,7 +483,7 @@ class Http2Test {
 
       assertThat(http.read(RST_STREAM, 1).errorCode()).isEqualTo(ENHANCE_YOUR_CALM);
     }
-    await().until(() -> server.reservedRequestBytes() == 0);
+    await().until(() -> server.requestPool().reservedBytes() == 0);
   }
 
   @Test

@@ -81,7 +81,7 @@ class HttpConformanceTest {
   static void start() {
     server =
         HttpServer.start(
-            new HttpServer.Config("127.0.0.1", 0),
+            TestHttpConfigs.loopback(),
             new RouteTable(
                 List.of(
                     Route.of("GET", "/echo", HttpConformanceTest::echo),

@@ -55,7 +55,7 @@ class HttpEdgeCasesTest {
         };
     server =
         HttpServer.start(
-            new HttpServer.Config("127.0.0.1", 0),
+            TestHttpConfigs.loopback(),
             new RouteTable(
                 List.of(
                     Route.of("GET", "/echo", echo),
@@ -283,7 +283,7 @@ class HttpEdgeCasesTest {
     assertProblem(postGzip(bomb), 413);
     assertThat(postGzip(Arrays.copyOf(small, small.length - 9)).body())
         .contains("body_incomplete", "\"may_be_appended\":false");
-    await().until(() -> server.reservedRequestBytes() == 0);
+    await().until(() -> server.requestPool().reservedBytes() == 0);
   }
 
   private static byte[] gzip(String text) throws IOException {
@@ -529,7 +529,7 @@ class HttpEdgeCasesTest {
     LongSupplier nanoTime = partialRequest.contains("nope") ? () -> 0 : System::nanoTime;
     HttpServer shortTimeoutServer =
         HttpServer.start(
-            new HttpServer.Config("127.0.0.1", 0),
+            TestHttpConfigs.loopback(),
             new RouteTable(
                 List.of(
                     Route.of("POST", "/echo", request -> Reply.noContent()),
@@ -597,7 +597,7 @@ class HttpEdgeCasesTest {
   /** Starts a server without routes that checks the timeout very often. */
   private static HttpServer startWithRequestTimeout(Duration timeout) throws IOException {
     return HttpServer.start(
-        new HttpServer.Config("127.0.0.1", 0),
+        TestHttpConfigs.loopback(),
         new RouteTable(List.of()),
         SlowClientMonitor.start(
             new SlowClientMonitor.HttpTimeouts(
@@ -612,7 +612,7 @@ class HttpEdgeCasesTest {
     AtomicInteger started = new AtomicInteger();
     HttpServer stoppingServer =
         HttpServer.start(
-            new HttpServer.Config("localhost", 0),
+            TestHttpConfigs.of("localhost"),
             new RouteTable(
                 List.of(
                     Route.of(

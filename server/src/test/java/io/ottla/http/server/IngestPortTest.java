@@ -30,8 +30,7 @@ class IngestPortTest {
     }
     server =
         HttpServer.start(
-            new HttpServer.Config("127.0.0.1", 0).withIngestPort(OptionalInt.of(0)),
-            new RouteTable(routes));
+            TestHttpConfigs.loopback().withIngestPort(OptionalInt.of(0)), new RouteTable(routes));
   }
 
   @AfterAll

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ottla.http.handler.upload.PostEventItems;
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.routing.TestRequests;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
@@ -31,7 +31,8 @@ class JsonArrayPublishTest {
     byte[] bytes = body.getBytes(UTF_8);
     return (Reply.Buffered)
         handler.handle(
-            new Request(List.of(), query, RequestHeaders.of(Map.of()), bytes, bytes.length));
+            TestRequests.anonymous(
+                List.of(), query, TestHeaders.of(Map.of()), bytes, bytes.length));
   }
 
   private ServiceError postError(Map<String, String> query, String body) {

@@ -50,7 +50,7 @@ class LargeHeadersTest {
         clients.add(new RawHttp(server.port()).send(POST + "a:b\r\n".repeat(lines)));
       }
     }
-    await().until(() -> server.reservedRequestBytes() > MEMORY.requestBytes() / 5);
+    await().until(() -> server.requestPool().reservedBytes() > MEMORY.requestBytes() / 5);
   }
 
   private Response post(String headers, int bodyBytes) throws IOException {
@@ -66,7 +66,7 @@ class LargeHeadersTest {
       assertThat(post("", 900_000).status()).isEqualTo(204);
     }
     closeClients();
-    await().until(() -> server.reservedRequestBytes() == 0);
+    await().until(() -> server.requestPool().reservedBytes() == 0);
   }
 
   @Test
@@ -92,7 +92,7 @@ class LargeHeadersTest {
 
     assertThat(response.status()).isEqualTo(204);
     assertThat(response.header("Connection")).isEqualTo("close");
-    await().until(() -> server.connections() == 0 && server.reservedRequestBytes() == 0);
+    await().until(() -> server.connections() == 0 && server.requestPool().reservedBytes() == 0);
   }
 
   @Test

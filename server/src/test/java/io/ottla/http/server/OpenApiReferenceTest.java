@@ -10,8 +10,9 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
+import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.MediaType;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.Operation;
@@ -171,10 +172,10 @@ class OpenApiReferenceTest {
       return List.of();
     }
     Request request =
-        new Request(
+        TestRequests.anonymous(
             List.of("7", "7"),
             Map.of("no such field", ""),
-            RequestHeaders.of(Map.of()),
+            TestHeaders.of(Map.of()),
             new byte[0],
             0);
     try {

@@ -145,7 +145,8 @@ class OwnerSharingTest {
     for (AttackSocket socket : sockets) {
       socket.close();
     }
-    await().until(() -> server.requestsInFlight() == 0 && server.reservedRequestBytes() == 0);
+    await()
+        .until(() -> server.requestsInFlight() == 0 && server.requestPool().reservedBytes() == 0);
     server.stop();
   }
 
@@ -173,7 +174,7 @@ class OwnerSharingTest {
     for (int i = 0; i < MEMORY.requestBytes() / LARGE_BYTES + 2; i++) {
       connect().sendInBackground(unfinished, unfinished.length - 1, 1);
       int expected = Math.min(i + 1, 7);
-      await().until(() -> server.reservedRequestBytes() > expected * (LARGE_BYTES - 5_000L));
+      await().until(() -> server.requestPool().reservedBytes() > expected * (LARGE_BYTES - 5_000L));
     }
 
     for (int i = 0; i < 3; i++) {

@@ -116,7 +116,7 @@ class RequestForwardingTest {
   }
 
   private HttpServer.Config config(boolean limitsAddresses) {
-    HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
+    HttpServer.Config defaults = TestHttpConfigs.loopback();
     HttpServer.ClientLimits limits = defaults.limits();
     return new HttpServer.Config(
         defaults.host(),
@@ -281,7 +281,7 @@ class RequestForwardingTest {
                   follower.requestsInFlight() == 0
                       && servers.get(controllerId() - 1).connections()
                           == RequestForwarder.MAX_IDLE_UPSTREAMS);
-      Awaitility.await().until(() -> follower.reservedRequestBytes() == 0);
+      Awaitility.await().until(() -> follower.requestPool().reservedBytes() == 0);
     } finally {
       for (RawHttp client : clients) {
         client.close();

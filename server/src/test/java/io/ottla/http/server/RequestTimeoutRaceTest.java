@@ -50,7 +50,7 @@ class RequestTimeoutRaceTest {
         new SlowClientMonitor.HttpTimeouts(
             REQUEST_TIMEOUT, Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20);
     return HttpServer.start(
-        new HttpServer.Config("127.0.0.1", 0),
+        TestHttpConfigs.loopback(),
         new RouteTable(List.of(publish)),
         SlowClientMonitor.start(timeouts, nanoTime::get, checkInterval));
   }

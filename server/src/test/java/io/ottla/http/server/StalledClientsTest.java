@@ -78,10 +78,11 @@ class StalledClientsTest {
         };
     Route large = Route.listing("/large", listing);
     return HttpServer.start(
-        new HttpServer.Config("127.0.0.1", 0),
+        TestHttpConfigs.loopback(),
         new RouteTable(List.of(endless, large)),
-        new SlowClientMonitor.HttpTimeouts(
-            Duration.ofSeconds(60), writeTimeout, Duration.ofMinutes(5), maxBufferedBytes));
+        SlowClientMonitor.start(
+            new SlowClientMonitor.HttpTimeouts(
+                Duration.ofSeconds(60), writeTimeout, Duration.ofMinutes(5), maxBufferedBytes)));
   }
 
   private static Socket sendGet(HttpServer server) throws IOException {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the HTTP server's responses during startup and shutdown. */
 class StartAndStopTest {
   private static final String VERSION_AND_HOST = " HTTP/1.1\r\nHost: localhost\r\n";
-  private static final HttpServer.Config ANY_PORT = new HttpServer.Config("127.0.0.1", 0);
+  private static final HttpServer.Config ANY_PORT = TestHttpConfigs.loopback();
 
   /** Writes nothing and blocks until it is ended. */
   private static final class IdleStream implements StreamBody {

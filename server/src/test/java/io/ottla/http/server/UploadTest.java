@@ -65,7 +65,7 @@ class UploadTest {
                 Deduplication.ID, Deduplication.IDEMPOTENCY_KEY, Deduplication.PRODUCER_SEQUENCE);
     server =
         HttpServer.start(
-            new HttpServer.Config("127.0.0.1", 0),
+            TestHttpConfigs.loopback(),
             new RouteTable(List.of(route, Route.of("POST", "/whole", _ -> Reply.noContent()))),
             SlowClientMonitor.start(
                 new SlowClientMonitor.HttpTimeouts(requestTimeout, HOUR, idleTimeout, 1 << 20),
@@ -335,7 +335,7 @@ class UploadTest {
     assertThat(gzipped.status()).as(gzipped.body()).isEqualTo(201);
     assertThat(plainValues).isEqualTo(values);
     assertThat(List.copyOf(stream.values)).isEqualTo(values);
-    await().until(() -> server.reservedRequestBytes() == 0);
+    await().until(() -> server.requestPool().reservedBytes() == 0);
   }
 
   @Test
@@ -486,7 +486,7 @@ class UploadTest {
       http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n"));
       for (int i = 0; i < 128; i++) {
         http.send(chunk(lines, 0, lines.length));
-        maxBytes = Math.max(maxBytes, server.reservedRequestBytes());
+        maxBytes = Math.max(maxBytes, server.requestPool().reservedBytes());
       }
       http.send("0\r\n\r\n");
 
@@ -510,7 +510,7 @@ class UploadTest {
     assertThat(tooLong.status()).isEqualTo(413);
     assertThat(tooLong.body())
         .contains("record_too_large", "\"line\":2", "\"may_be_appended\":true");
-    await().until(() -> server.reservedRequestBytes() == 0);
+    await().until(() -> server.requestPool().reservedBytes() == 0);
   }
 
   @Test
@@ -534,7 +534,7 @@ class UploadTest {
       assertThat(exchange.closed()).isTrue();
     }
     await().until(() -> server.requestsInFlight() == 0);
-    assertThat(server.reservedRequestBytes()).isZero();
+    assertThat(server.requestPool().reservedBytes()).isZero();
   }
 
   @Test
@@ -601,13 +601,13 @@ class UploadTest {
         http.send(requestHead(VALUES_PATH, "Content-Length: 9000000\r\n"));
         http.send(partialLine);
       }
-      await().until(() -> server.reservedRequestBytes() > 48 << 20);
+      await().until(() -> server.requestPool().reservedBytes() > 48 << 20);
 
       await().until(() -> findClientWithResponse(stalled).isPresent());
       Response rejected =
           findClientWithResponse(stalled).orElseThrow().readUntilIdle().responses().getFirst();
       assertThat(post(VALUES_PATH, "1\n2\n").status()).isEqualTo(201);
-      assertThat(server.reservedRequestBytes()).isLessThanOrEqualTo(96 << 20);
+      assertThat(server.requestPool().reservedBytes()).isLessThanOrEqualTo(96 << 20);
       assertThat(rejected.status()).isEqualTo(503);
       assertThat(rejected.header("Retry-After")).isEqualTo("1");
       assertThat(rejected.body()).contains("overloaded", "\"count\":", "\"may_be_appended\":false");
@@ -616,7 +616,7 @@ class UploadTest {
         http.close();
       }
     }
-    await().until(() -> server.reservedRequestBytes() == 0);
+    await().until(() -> server.requestPool().reservedBytes() == 0);
   }
 
   /**

@@ -9,7 +9,6 @@ import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
@@ -84,17 +83,21 @@ class BrokerPortsTest {
   private void startWithoutPorts() throws IOException {
     deployment =
         Deployment.open(
-            new DeploymentConfig(
+            TestDeployment.config(
                 List.of(directory),
                 new ServerAddress(
                     "127.0.0.1",
                     8080,
                     new KafkaAddress(
-                        "127.0.0.1", advertised, OptionalInt.of(defaultPortSocket.getLocalPort()))),
+                        "127.0.0.1",
+                        advertised,
+                        OptionalInt.of(defaultPortSocket.getLocalPort()),
+                        List.of())),
                 new SystemDisk(),
                 InstantSource.system(),
                 TestDeployment.settings(ReplicationSettings.production()),
-                TestDeployment.NO_RESERVE));
+                TestDeployment.NO_RESERVE),
+            Optional::empty);
     services = TestServices.start(deployment);
     server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
   }

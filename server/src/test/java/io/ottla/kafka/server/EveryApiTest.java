@@ -6,8 +6,8 @@ import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.kafka.wire.ResponseBuffer;
+import io.ottla.kafka.wire.TestRequestBudgets;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
@@ -77,7 +77,14 @@ class EveryApiTest {
     Client client =
         new Client("test", InetAddress.getLoopbackAddress(), principal, cluster.services());
     Response reply =
-        api.handler().handle(new Call<>(version, body, cluster.listenerBroker(), client));
+        api.handler()
+            .handle(
+                new Call<>(
+                    version,
+                    body,
+                    cluster.listenerBroker(),
+                    client,
+                    TestRequestBudgets.unbounded()));
     if (reply instanceof Response.Pending(Response.Deferred deferred, _)) {
       reply = deferred.await();
     }
@@ -101,7 +108,7 @@ class EveryApiTest {
           try {
             ApiMessage response = handle(api, version, request, Permissions.ALL);
             if (response != null) {
-              ResponseBuffer.of(i, api.key(), version, response, RequestBudget.unbounded());
+              ResponseBuffer.of(i, api.key(), version, response, TestRequestBudgets.unbounded());
             }
           } catch (Exception e) {
             failures.add(api.key() + " " + version + ": " + e);

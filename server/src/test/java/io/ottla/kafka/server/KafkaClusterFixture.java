@@ -31,7 +31,7 @@ final class KafkaClusterFixture implements AutoCloseable {
   private final Services services;
 
   KafkaClusterFixture(Path directory) throws IOException {
-    deployment = Deployment.open(TestDeployment.config(directory));
+    deployment = Deployment.open(TestDeployment.config(directory), Optional::empty);
     services =
         Services.of(
             deployment,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.http.server.HttpServer;
+import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryPool;
@@ -100,7 +101,7 @@ final class SecuredServerFixture implements AutoCloseable {
             Optional.empty(),
             AllowedOrigins.of("127.0.0.1"),
             auditLog);
-    http = HttpServer.start(new HttpServer.Config("127.0.0.1", 0).withSecurity(security));
+    http = HttpServer.start(TestHttpConfigs.of(security));
     http.serve(cluster.services());
   }
 

@@ -8,7 +8,6 @@ import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
@@ -72,16 +71,17 @@ class TopicDeclarationTest {
     int port = FreePorts.find(3).getFirst();
     String address = "127.0.0.1:" + port;
     var advertised = AdvertisedAddress.parse(singlePort ? address : "127.0.0.1");
-    var kafka = new KafkaAddress("127.0.0.1", List.of(advertised), OptionalInt.of(port));
+    var kafka = new KafkaAddress("127.0.0.1", List.of(advertised), OptionalInt.of(port), List.of());
     deployment =
         Deployment.open(
-            new DeploymentConfig(
+            TestDeployment.config(
                 List.of(Files.createTempDirectory(directory, "data")),
                 new ServerAddress("127.0.0.1", 8080, kafka),
                 new SystemDisk(),
                 InstantSource.system(),
                 TestDeployment.settings(ReplicationSettings.production()),
-                TestDeployment.NO_RESERVE));
+                TestDeployment.NO_RESERVE),
+            Optional::empty);
     services = TestServices.start(deployment);
     server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
     ports = BrokerPorts.start(deployment, server::listen);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.wire.ConnectionTimers;
-import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.kafka.wire.ResponseBuffer;
+import io.ottla.kafka.wire.TestRequestBudgets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -41,7 +41,7 @@ class WireFormatTest {
   private static ByteBuffer serialize(ApiKeys key, short version, ApiMessage response)
       throws IOException {
     InMemoryTransportLayer transport = new InMemoryTransportLayer();
-    ResponseBuffer.of(1, key, version, response, RequestBudget.unbounded())
+    ResponseBuffer.of(1, key, version, response, TestRequestBudgets.unbounded())
         .writeTo(transport, new ConnectionTimers());
     ByteBuffer bytes = ByteBuffer.wrap(transport.writtenBytes());
     assertThat(bytes.getInt()).isEqualTo(bytes.remaining());

@@ -71,7 +71,8 @@ class PeerTlsTest {
         new PeerFiles(
             otherCaDirectory.resolve("client.pem"),
             otherCaDirectory.resolve("client-key.pem"),
-            both);
+            both,
+            Optional.empty());
   }
 
   /**
@@ -85,7 +86,8 @@ class PeerTlsTest {
     return new PeerFiles(
         directory.resolve(name + ".pem"),
         directory.resolve(name + "-key.pem"),
-        authority.certificate());
+        authority.certificate(),
+        Optional.empty());
   }
 
   @BeforeEach
@@ -95,7 +97,8 @@ class PeerTlsTest {
             Files.copy(certificateDirectory.resolve("server.pem"), directory.resolve("own.pem")),
             Files.copy(
                 certificateDirectory.resolve("server-key.pem"), directory.resolve("own-key.pem")),
-            Files.copy(clientFiles.authorities(), directory.resolve("ca.pem")));
+            Files.copy(clientFiles.authorities(), directory.resolve("ca.pem")),
+            Optional.empty());
     serverTls = PeerTls.open(serverFiles, "127.0.0.1", auditLog::writeReload);
     server = PeerServer.start(ephemeralAddress(), Optional.of(serverTls));
     server.register("echo", new EchoService());
@@ -240,7 +243,10 @@ class PeerTlsTest {
     PeerTls oldClient =
         openClient(
             new PeerFiles(
-                clientFiles.certificate(), clientFiles.key(), untrustedFiles.authorities()));
+                clientFiles.certificate(),
+                clientFiles.key(),
+                untrustedFiles.authorities(),
+                Optional.empty()));
     try (PeerConnection oldConnection =
             PeerConnection.open(server.address(), Optional.of(oldClient), "echo", TIMEOUT);
         PeerConnection newConnection =
@@ -266,7 +272,9 @@ class PeerTlsTest {
   void reportsFailingHandshakesUntilOneSucceeds() throws Exception {
     Path authorities = Files.copy(clientFiles.authorities(), directory.resolve("client-ca.pem"));
     PeerTls clientTls =
-        openClient(new PeerFiles(clientFiles.certificate(), clientFiles.key(), authorities));
+        openClient(
+            new PeerFiles(
+                clientFiles.certificate(), clientFiles.key(), authorities, Optional.empty()));
     install(serverFiles.authorities(), Files.readString(untrustedFiles.authorities()));
     installCertificate("elsewhere/server");
 
@@ -288,7 +296,8 @@ class PeerTlsTest {
         new PeerFiles(
             Files.copy(clientFiles.certificate(), directory.resolve("client.pem")),
             Files.copy(clientFiles.key(), directory.resolve("client-key.pem")),
-            untrustedFiles.authorities());
+            untrustedFiles.authorities(),
+            Optional.empty());
     PeerTls clientTls = openClient(files);
     call(clientTls);
 

@@ -21,6 +21,7 @@ import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.oidc.IdentityProvider;
@@ -135,7 +136,7 @@ public final class CredentialFuzzTargets {
 
   private boolean authorize(byte[] header) {
     RequestHeaders headers =
-        RequestHeaders.of(Map.of("Authorization", new String(header, ISO_8859_1)));
+        TestHeaders.of(Map.of("Authorization", new String(header, ISO_8859_1)));
     var _ = Credentials.isBasic(headers);
     return Credentials.of(headers).filter(this::authenticate).isPresent();
   }
@@ -219,7 +220,7 @@ public final class CredentialFuzzTargets {
    */
   private static boolean verify(byte[] input) {
     List<byte[]> parts = FuzzInputs.split(input, 2);
-    RequestHeaders headers = RequestHeaders.of(FuzzInputs.headers(parts.get(0)));
+    RequestHeaders headers = TestHeaders.of(FuzzInputs.headers(parts.get(0)));
     var request =
         new SignatureVerifier.SignedRequest(
             headers::first, Credentials.of(headers), ByteBuffer.wrap(parts.get(1)));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -18,7 +19,7 @@ class BucketConfigurationTest {
   @Test
   void onlyTheBucketIsRequired() throws Exception {
     Configuration configuration = TestConfigurations.of("--bucket", "s3://name");
-    BucketSettings defaults = BucketSettings.of(new MemoryStore());
+    BucketSettings defaults = TestBucketSettings.of(new MemoryStore());
 
     assertThat(configuration.get(Settings.BACKUP_INTERVAL)).isEqualTo(defaults.backupInterval());
     assertThat(configuration.get(Settings.BACKUP_RETENTION)).isEqualTo(defaults.backupRetention());

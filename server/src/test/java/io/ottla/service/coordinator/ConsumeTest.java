@@ -25,6 +25,7 @@ import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.TestFetchRequests;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
@@ -415,7 +416,7 @@ class ConsumeTest {
     FetchResult result =
         value(
             fixture.fetchService.fetch(
-                new FetchRequest(
+                TestFetchRequests.of(
                     Optional.empty(),
                     Names.CONSUMER_OFFSETS,
                     0,
@@ -451,7 +452,7 @@ class ConsumeTest {
   private ServiceResult<FetchResult> fetch(
       int partition, Optional<Long> offset, Optional<StartFrom> from, Duration maxWait) {
     return fixture.fetchService.fetch(
-        new FetchRequest(
+        TestFetchRequests.of(
             Optional.empty(),
             topic,
             partition,

@@ -21,6 +21,7 @@ import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.TestFetchRequests;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +50,7 @@ class DeletionDuringReadTest {
   }
 
   private static FetchRequest fetchRequest(Duration maxWait) {
-    return new FetchRequest(
+    return TestFetchRequests.of(
         Optional.empty(),
         "t",
         0,

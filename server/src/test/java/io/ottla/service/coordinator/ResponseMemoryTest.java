@@ -15,8 +15,8 @@ import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
-import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
+import io.ottla.service.fetch.TestFetchRequests;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -55,7 +55,8 @@ class ResponseMemoryTest {
 
   private ServiceResult<FetchResult> fetch(long offset, ReadLimits limits) {
     return fixture.fetchService.fetch(
-        new FetchRequest(Optional.empty(), "t", 0, Optional.of(offset), Optional.empty(), limits));
+        TestFetchRequests.of(
+            Optional.empty(), "t", 0, Optional.of(offset), Optional.empty(), limits));
   }
 
   private ServiceResult<PollResult> poll(Poll poll, ReadLimits limits) {

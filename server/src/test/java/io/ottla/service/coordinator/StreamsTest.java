@@ -23,6 +23,7 @@ import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.fetch.FetchRequest;
+import io.ottla.service.fetch.TestFetchRequests;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.FilteredScans;
 import io.ottla.state.datagroup.DataCommand;
@@ -388,7 +389,7 @@ class StreamsTest {
   }
 
   private FetchRequest fetchRequest(Optional<Long> offset) {
-    return new FetchRequest(
+    return TestFetchRequests.of(
         Optional.empty(), topic, 0, offset, Optional.empty(), ConsumerFixture.DEFAULT_LIMITS);
   }
 

@@ -13,8 +13,8 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
-import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
@@ -102,7 +102,7 @@ final class ScriptedCluster implements FakeServingCluster, TopicResolver, AutoCl
   MetadataResult applyCommand(MetadataCommand command) {
     try {
       lastIndex++;
-      return metadata.apply(new Entry(lastIndex, 1, 0, MetadataCodec.encode(command)));
+      return metadata.apply(TestEntries.of(lastIndex, 1, 0, MetadataCodec.encode(command)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

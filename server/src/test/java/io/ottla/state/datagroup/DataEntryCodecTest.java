@@ -17,6 +17,7 @@ import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.datagroup.DataCommand.RestorePartition;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
@@ -65,9 +66,14 @@ class DataEntryCodecTest {
     UUID topic = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
     SequenceDedupToken token =
         new SequenceDedupToken(
-            new ProducerKey(12, (short) 3), 1000, new Mark(7, 0x55aa), new Mark(9, 0x66bb), 1234);
+            new ProducerKey(12, (short) 3),
+            1000,
+            new Mark(7, 0x55aa),
+            new Mark(9, 0x66bb),
+            1234,
+            Owner.ANONYMOUS);
     ByteBuffer batch = ByteBuffer.wrap(new byte[] {1, 2, 3});
-    PartitionConfig config = new PartitionConfig(4096, 1000, -1, 8192, true);
+    PartitionConfig config = TestPartitionConfigs.of(4096, 1000, -1, 8192, true);
     List<DataCommand> commands =
         List.of(
             new Append(topic, 2, batch, Optional.of(token)),
@@ -82,7 +88,8 @@ class DataEntryCodecTest {
             new EvictSequences(1000, 16),
             new RestorePartition(topic, "liked", 1, config, 99),
             new AppendAt(topic, 2, 99, batch, List.of(new Delay(1, 2, 1000))),
-            new Append(topic, 2, batch, Optional.of(new DedupToken.OfBatch())),
+            new Append(
+                topic, 2, batch, Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS))),
             new ExpireIdleProducers(StateKind.KAFKA_PRODUCER_STATE, 1000));
     String id = "00112233445566778899aabbccddeeff";
     String configHex =
@@ -179,7 +186,7 @@ class DataEntryCodecTest {
       case 7 ->
           new RestorePartition(
               topic, "t" + random.nextInt(), partition, randomConfig(), random.nextLong(1L << 60));
-      case 8 -> new AppendAt(topic, partition, random.nextLong(), randomBatch());
+      case 8 -> new AppendAt(topic, partition, random.nextLong(), randomBatch(), List.of());
       case 6 -> new EvictSequences(random.nextLong(), random.nextInt(2000));
       case 5 -> new ExpireProducers(random.longs(random.nextInt(4)).boxed().toList());
       case 0 -> new Append(topic, partition, randomBatch(), randomDedupToken());
@@ -221,7 +228,7 @@ class DataEntryCodecTest {
   private Optional<DedupToken> randomDedupToken() {
     return switch (random.nextInt(3)) {
       case 0 -> Optional.empty();
-      case 1 -> Optional.of(new DedupToken.OfBatch(random.nextBoolean()));
+      case 1 -> Optional.of(new DedupToken.OfBatch(random.nextBoolean(), 0, Owner.ANONYMOUS));
       default ->
           Optional.of(
               new SequenceDedupToken(
@@ -241,7 +248,7 @@ class DataEntryCodecTest {
 
   private PartitionConfig randomConfig() {
     boolean compacted = random.nextBoolean();
-    return new PartitionConfig(
+    return TestPartitionConfigs.of(
         random.nextLong(),
         random.nextLong(),
         random.nextLong(),

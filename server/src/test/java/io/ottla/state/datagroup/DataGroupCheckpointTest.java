@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.Append;
 import io.ottla.state.datagroup.DataCommand.CreatePartition;
@@ -13,6 +14,7 @@ import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
@@ -35,7 +37,7 @@ import org.junit.jupiter.api.Test;
 class DataGroupCheckpointTest {
   private static final UUID TOPIC = new UUID(1, 2);
   private static final PartitionConfig CONFIG =
-      new PartitionConfig(1 << 20, Long.MAX_VALUE, -1, -1, false);
+      TestPartitionConfigs.of(1 << 20, Long.MAX_VALUE, -1, -1, false);
 
   private final long seed = Seeds.current();
   private final Random random = new Random(seed);
@@ -73,7 +75,10 @@ class DataGroupCheckpointTest {
     stateMachine.apply(entry(append(5)));
 
     ByteBuffer batch = KafkaBatches.batch(9, 0, 0, "a", "b");
-    stateMachine.apply(entry(new Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch()))));
+    stateMachine.apply(
+        entry(
+            new Append(
+                TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS)))));
     byte[] saved = checkpoint(stateMachine);
     stateMachine.close();
 
@@ -95,7 +100,10 @@ class DataGroupCheckpointTest {
       stateMachine.apply(entry(append(i)));
     }
     ByteBuffer batch = KafkaBatches.batch(9, 0, 0, "a");
-    stateMachine.apply(entry(new Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch()))));
+    stateMachine.apply(
+        entry(
+            new Append(
+                TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS)))));
     long heldBytes = usedBytes(stateMachine);
     assertThat(heldBytes).isPositive();
 
@@ -225,13 +233,18 @@ class DataGroupCheckpointTest {
     builder.append(1_000, null, ByteBuffer.wrap(new byte[] {1}), List.of());
     SequenceDedupToken token =
         new SequenceDedupToken(
-            ProducerKey.ofHttp(producer), sequence, Mark.START, new Mark(0, sequence * 31), 1_000);
+            ProducerKey.ofHttp(producer),
+            sequence,
+            Mark.START,
+            new Mark(0, sequence * 31),
+            1_000,
+            Owner.ANONYMOUS);
     return new Append(TOPIC, 0, builder.build(), Optional.of(token));
   }
 
   private Entry entry(DataCommand command) {
     index++;
-    return new Entry(index, 1, index, DataEntryCodec.encode(List.of(command)));
+    return TestEntries.of(index, 1, index, DataEntryCodec.encode(List.of(command)));
   }
 
   private static long usedBytes(DataGroupStateMachine stateMachine) {

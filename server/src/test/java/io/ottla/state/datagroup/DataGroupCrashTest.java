@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState.Capture;
+import io.ottla.replication.api.TestEntries;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -166,7 +169,7 @@ class DataGroupCrashTest {
           commands.add(generator.nextCommand(number, model, reference));
         }
         Entry entry =
-            new Entry(
+            TestEntries.of(
                 journal.size() + 1,
                 1 + journal.size() / 10,
                 100L * journal.size(),
@@ -257,7 +260,11 @@ class DataGroupCrashTest {
                 id, topic.name(), partition, randomConfig(), random.nextInt(30));
         case 16, 17 ->
             new DataCommand.AppendAt(
-                id, partition, Math.max(0, endOffset + random.nextInt(-1, 2)), randomBatch());
+                id,
+                partition,
+                Math.max(0, endOffset + random.nextInt(-1, 2)),
+                randomBatch(),
+                List.of());
         case 0, 1, 2 ->
             new DataCommand.CreatePartition(id, topic.name(), partition, randomConfig());
         case 3 -> new DataCommand.AlterPartition(id, partition, randomConfig());
@@ -306,7 +313,12 @@ class DataGroupCrashTest {
           progress.isPresent() && random.nextBoolean() ? progress.get().mark() : Mark.START;
       Mark after = new Mark(before.line() + 1 + random.nextInt(2), random.nextInt(3));
       return new SequenceDedupToken(
-          ProducerKey.ofHttp(producer), sequence, before, after, random.nextLong(1000));
+          ProducerKey.ofHttp(producer),
+          sequence,
+          before,
+          after,
+          random.nextLong(1000),
+          Owner.ANONYMOUS);
     }
 
     /**
@@ -344,7 +356,7 @@ class DataGroupCrashTest {
     }
 
     private PartitionConfig randomConfig() {
-      return new PartitionConfig(200 + random.nextInt(800), 1500, -1, -1, random.nextBoolean());
+      return TestPartitionConfigs.of(200 + random.nextInt(800), 1500, -1, -1, random.nextBoolean());
     }
 
     private ByteBuffer randomBatch() {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.datagroup.DataCommand.AlterPartition;
@@ -25,6 +25,7 @@ import io.ottla.state.metadata.Rollback;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
@@ -35,6 +36,7 @@ import io.ottla.state.queue.Backfill;
 import io.ottla.state.queue.CancelErased;
 import io.ottla.state.queue.ErrorRun;
 import io.ottla.state.queue.GiveUp;
+import io.ottla.state.queue.Opens;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
@@ -102,14 +104,15 @@ class DataGroupFormatsTest {
   private static final UUID ORDERS = new UUID(1, 2);
   private static final UUID PRICES = new UUID(3, 4);
   private static final PartitionConfig WITH_RETENTION =
-      new PartitionConfig(1 << 20, 60_000, 3_600_000, 1 << 30, false);
+      TestPartitionConfigs.of(1 << 20, 60_000, 3_600_000, 1 << 30, false);
   private static final PartitionConfig LOG_APPEND_TIME =
       new PartitionConfig(1 << 20, 60_000, -1, -1, true, true, true, 30_000);
 
   /**
    * Rolls segments after 1 ms. Entries are one second apart, so each batch gets its own segment.
    */
-  private static final PartitionConfig COMPACTED = new PartitionConfig(1 << 20, 1, -1, -1, true);
+  private static final PartitionConfig COMPACTED =
+      TestPartitionConfigs.of(1 << 20, 1, -1, -1, true);
 
   private final SimulatedDisk disk = new SimulatedDisk();
 
@@ -121,13 +124,16 @@ class DataGroupFormatsTest {
         new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
         new Append(ORDERS, 0, batch("plain", utf8("1")), Optional.empty()),
         new Append(
-            ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a"), Optional.of(new DedupToken.OfBatch())),
+            ORDERS,
+            0,
+            KafkaBatches.batch(8, 0, 0, "a"),
+            Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS))),
         new ExpireIdleProducers(StateKind.KAFKA_PRODUCER_STATE, Long.MAX_VALUE),
         new Append(
             ORDERS,
             0,
             KafkaBatches.batch(9, 1, 0, "b", "c"),
-            Optional.of(new DedupToken.OfBatch(true))),
+            Optional.of(new DedupToken.OfBatch(true, 0, Owner.ANONYMOUS))),
         new Append(ORDERS, 0, batch("indexed", ByteBuffer.allocate(4096)), dedupToken(3, 0)),
         new Append(ORDERS, 0, batch("claimed", utf8("2")), dedupToken(3, 1)),
         new Append(ORDERS, 0, batch("claimed", utf8("3")), dedupToken(3, 2)),
@@ -137,9 +143,9 @@ class DataGroupFormatsTest {
         new Append(ORDERS, 0, batch("tombstone", null), Optional.empty()),
         new AdvanceLogStartOffset(ORDERS, 0, 1),
         new RestorePartition(PRICES, "prices", 1, COMPACTED, 40),
-        new AppendAt(PRICES, 1, 40, batch("tea", utf8("4"))),
-        new AppendAt(PRICES, 1, 41, batch("tea", utf8("5"))),
-        new AppendAt(PRICES, 1, 42, batch("milk", utf8("6"))),
+        new AppendAt(PRICES, 1, 40, batch("tea", utf8("4")), List.of()),
+        new AppendAt(PRICES, 1, 41, batch("tea", utf8("5")), List.of()),
+        new AppendAt(PRICES, 1, 42, batch("milk", utf8("6")), List.of()),
         new Compact(PRICES, 1, new Compaction(40, 42, Compression.NONE, retained.build())),
         new CreatePartition(PRICES, "prices", 2, COMPACTED),
         new DropPartition(PRICES, 2));
@@ -209,7 +215,7 @@ class DataGroupFormatsTest {
     return List.of(
         new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
         new Append(ORDERS, 0, KafkaBatches.batch(8, 0, 0, "a", "b", "c"), Optional.empty()),
-        new DataCommand.OfQueue(key, new QueueCommand.Open(0, false, 1)),
+        new DataCommand.OfQueue(key, Opens.of(0, false, 1)),
         new DataCommand.OfQueue(key.withSource(0), new GiveUp(0, 2, 7_000)));
   }
 
@@ -243,7 +249,7 @@ class DataGroupFormatsTest {
     QueueKey key = new QueueKey(ORDERS, 0, 9);
     List<RestoreState> chunks =
         new QueueTable(() -> StateLimits.UNLIMITED, () -> 1)
-            .export(key, new QueueCommand.Open(0, false, 1), 0, 0, 100);
+            .export(key, Opens.of(0, false, 1), 0, 0, 100);
     List<DataCommand> commands = new ArrayList<>();
     commands.add(new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION));
     chunks.forEach(chunk -> commands.add(new DataCommand.OfQueue(key, chunk)));
@@ -266,7 +272,8 @@ class DataGroupFormatsTest {
             .put(BatchPatch.withOffsetAndEpoch(second, second.remaining(), 1, 1))
             .flip();
     return List.of(
-        new CreatePartition(ORDERS, "orders", 0, new PartitionConfig(1024, 60_000, -1, -1, false)),
+        new CreatePartition(
+            ORDERS, "orders", 0, TestPartitionConfigs.of(1024, 60_000, -1, -1, false)),
         new Append(ORDERS, 0, first, Optional.empty()),
         new Append(ORDERS, 0, second, Optional.empty()),
         new DataCommand.RollSegment(ORDERS, 0, 0),
@@ -281,7 +288,7 @@ class DataGroupFormatsTest {
     return List.of(
         new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
         new Append(ORDERS, 0, batch("sent", utf8("1")), Optional.empty()),
-        new DataCommand.OfQueue(key, new QueueCommand.Open(1, false, 1)),
+        new DataCommand.OfQueue(key, Opens.of(1, false, 1)),
         new DataCommand.OfQueue(key, new Resend(List.of(0L))),
         new DataCommand.LogAttempt(
             ORDERS, 0, 9, new LoggedAttempt(7, 0, 400, 3, 2, 5, "id", "invalid")));
@@ -297,7 +304,7 @@ class DataGroupFormatsTest {
             ORDERS,
             0,
             KafkaBatches.batch(8, 0, 0, "deleted", "retained", "erased"),
-            Optional.of(new DedupToken.OfBatch())),
+            Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS))),
         new DataCommand.AdvanceLogStartOffset(ORDERS, 0, 1),
         new DataCommand.RollSegment(ORDERS, 0, 0),
         new DataCommand.PrepareErasure(ORDERS, 0, erasure),
@@ -432,7 +439,7 @@ class DataGroupFormatsTest {
         new CreatePartition(ORDERS, "orders", 0, WITH_RETENTION),
         new Append(ORDERS, 0, batch, Optional.empty(), List.of(new Delay(6, 7, 60_000))),
         new DataCommand.OfQueue(key, new QueueCommand.Close()),
-        new DataCommand.OfQueue(key, new QueueCommand.Open(0, false, 1)),
+        new DataCommand.OfQueue(key, Opens.of(0, false, 1)),
         new DataCommand.OfQueue(
             key, new AckAndTake(rules, 7, 10, TakeMode.WORKER_RETRY, false, List.of(), 11)),
         new DataCommand.OfQueue(key, AckAndTake.ofAcks(rules, acks)));
@@ -445,7 +452,7 @@ class DataGroupFormatsTest {
         ByteBuffer payload = DataEntryCodec.encode(List.of(command));
         index++;
         golden.add("entry " + index, payload);
-        stateMachine.apply(new Entry(index, 1 + index / 6, 1_000 * index, payload));
+        stateMachine.apply(TestEntries.of(index, 1 + index / 6, 1_000 * index, payload));
       }
       var capture = stateMachine.capture();
       capture.force();
@@ -513,7 +520,8 @@ class DataGroupFormatsTest {
   private static Optional<DedupToken> dedupToken(long producer, long sequence) {
     Mark after = new Mark(0, 77 + sequence);
     return Optional.of(
-        new SequenceDedupToken(ProducerKey.ofHttp(producer), sequence, Mark.START, after, 500));
+        new SequenceDedupToken(
+            ProducerKey.ofHttp(producer), sequence, Mark.START, after, 500, Owner.ANONYMOUS));
   }
 
   private static ByteBuffer batch(String key, ByteBuffer value) {

@@ -3,12 +3,13 @@ package io.ottla.state.datagroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
-import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.queue.DeliveryRange;
-import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.Opens;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
@@ -53,8 +54,8 @@ class DataGroupQueuesTest {
     crashing.restart();
     apply(
         new DataCommand.CreatePartition(
-            TOPIC, "t", 0, new PartitionConfig(1 << 20, 86_400_000, -1, -1, false)));
-    apply(new DataCommand.OfQueue(KEY, new QueueCommand.Open(0, false, 1)));
+            TOPIC, "t", 0, TestPartitionConfigs.of(1 << 20, 86_400_000, -1, -1, false)));
+    apply(new DataCommand.OfQueue(KEY, Opens.of(0, false, 1)));
   }
 
   @Test
@@ -140,7 +141,8 @@ class DataGroupQueuesTest {
   }
 
   private CommandResult apply(DataCommand command) throws IOException {
-    Entry entry = new Entry(journal.size() + 1, 1, nowMs, DataEntryCodec.encode(List.of(command)));
+    Entry entry =
+        TestEntries.of(journal.size() + 1, 1, nowMs, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     List<CommandResult> results = reference.stateMachine.apply(entry);
     assertThat(crashing.stateMachine.apply(entry)).as("seed %d", seed).isEqualTo(results);

@@ -7,6 +7,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState.Capture;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.datagroup.DataCommand.AlterPartition;
 import io.ottla.state.datagroup.DataCommand.Append;
@@ -26,6 +27,7 @@ import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
@@ -49,7 +51,8 @@ import org.junit.jupiter.api.io.TempDir;
 class DataGroupStateMachineTest {
   private static final UUID TOPIC_ID = new UUID(1, 1);
   private static final UUID OFFSETS_TOPIC_ID = new UUID(2, 2);
-  private static final PartitionConfig CONFIG = new PartitionConfig(4096, 60_000, -1, -1, false);
+  private static final PartitionConfig CONFIG =
+      TestPartitionConfigs.of(4096, 60_000, -1, -1, false);
 
   @TempDir Path brokerDir;
   private final SystemDisk disk = new SystemDisk();
@@ -224,7 +227,7 @@ class DataGroupStateMachineTest {
 
   @Test
   void appliesAlterAndTrimCommands() throws IOException {
-    PartitionConfig small = new PartitionConfig(100, 60_000, 1000, -1, false);
+    PartitionConfig small = TestPartitionConfigs.of(100, 60_000, 1000, -1, false);
     apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
     apply(new AlterPartition(TOPIC_ID, 0, small));
     for (int i = 0; i < 5; i++) {
@@ -244,7 +247,7 @@ class DataGroupStateMachineTest {
 
   @Test
   void compactsOnlyPartitionsWithCompactionEnabled() throws IOException {
-    PartitionConfig small = new PartitionConfig(100, 60_000, -1, -1, false);
+    PartitionConfig small = TestPartitionConfigs.of(100, 60_000, -1, -1, false);
     apply(new CreatePartition(TOPIC_ID, "liked", 0, small));
     for (int i = 0; i < 5; i++) {
       apply(append(TOPIC_ID, 0, "v" + i));
@@ -258,7 +261,7 @@ class DataGroupStateMachineTest {
     assertThat(apply(new Compact(TOPIC_ID, 0, compaction), new Compact(TOPIC_ID, 1, compaction)))
         .containsExactly(CommandResult.NOT_COMPACTED, CommandResult.NO_SUCH_PARTITION);
     assertThat(replica.segments()).hasSizeGreaterThan(2);
-    apply(new AlterPartition(TOPIC_ID, 0, new PartitionConfig(100, 60_000, -1, -1, true)));
+    apply(new AlterPartition(TOPIC_ID, 0, TestPartitionConfigs.of(100, 60_000, -1, -1, true)));
     assertThat(apply(new Compact(TOPIC_ID, 0, compaction), new Compact(TOPIC_ID, 0, compaction)))
         .containsExactly(CommandResult.DONE, CommandResult.DONE);
     assertThat(replica.segments()).hasSize(2);
@@ -268,7 +271,8 @@ class DataGroupStateMachineTest {
   @Test
   void corruptionDuringCompactionThrowsLostReplicaException() throws IOException {
     apply(
-        new CreatePartition(TOPIC_ID, "liked", 0, new PartitionConfig(100, 60_000, -1, -1, true)),
+        new CreatePartition(
+            TOPIC_ID, "liked", 0, TestPartitionConfigs.of(100, 60_000, -1, -1, true)),
         append(TOPIC_ID, 0, "a"),
         append(TOPIC_ID, 0, "b"));
     PartitionReplica replica = stateMachine.partition(TOPIC_ID, 0).orElseThrow();
@@ -375,7 +379,7 @@ class DataGroupStateMachineTest {
 
   private List<CommandResult> apply(DataCommand... commands) throws IOException {
     index++;
-    Entry entry = new Entry(index, 1, index * 10, DataEntryCodec.encode(List.of(commands)));
+    Entry entry = TestEntries.of(index, 1, index * 10, DataEntryCodec.encode(List.of(commands)));
     return stateMachine.apply(entry);
   }
 

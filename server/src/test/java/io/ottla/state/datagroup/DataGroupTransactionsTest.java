@@ -5,19 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.LogOffsets;
-import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.queue.Opens;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -94,7 +96,8 @@ class DataGroupTransactionsTest {
 
     CommandResult apply(DataCommand command) throws IOException {
       Entry entry =
-          new Entry(journal.size() + 1, 2000, nowMs++, DataEntryCodec.encode(List.of(command)));
+          TestEntries.of(
+              journal.size() + 1, 2000, nowMs++, DataEntryCodec.encode(List.of(command)));
       journal.add(entry);
       List<CommandResult> results = reference.stateMachine.apply(entry);
       assertThat(crashing.stateMachine.apply(entry)).isEqualTo(results);
@@ -200,7 +203,7 @@ class DataGroupTransactionsTest {
         .get(group)
         .apply(
             new DataCommand.CreatePartition(
-                TOPIC, "t", partition, new PartitionConfig(1 << 20, 200, -1, -1, true)));
+                TOPIC, "t", partition, TestPartitionConfigs.of(1 << 20, 200, -1, -1, true)));
   }
 
   @Test
@@ -323,7 +326,7 @@ class DataGroupTransactionsTest {
 
   private QueueKey openQueueAt(long offset) throws IOException {
     QueueKey key = new QueueKey(TOPIC, 1, offset + 1);
-    groups.get(1).apply(new DataCommand.OfQueue(key, new QueueCommand.Open(offset, false, 1)));
+    groups.get(1).apply(new DataCommand.OfQueue(key, Opens.of(offset, false, 1)));
     return key;
   }
 
@@ -432,7 +435,12 @@ class DataGroupTransactionsTest {
         new CommitTransaction(
             Optional.of(
                 new SequenceDedupToken(
-                    ProducerKey.ofHttp(1), valueCount, Mark.START, new Mark(0, 1), 0)),
+                    ProducerKey.ofHttp(1),
+                    valueCount,
+                    Mark.START,
+                    new Mark(0, 1),
+                    0,
+                    Owner.ANONYMOUS)),
             parts);
     network.add(() -> groups.get(coordinator).applyTransaction(commit));
     network.getLast().deliver();

@@ -3,6 +3,7 @@ package io.ottla.state.datagroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.PartitionConfig;
@@ -414,7 +415,8 @@ class EventIdTrackerTest {
   }
 
   private CommandResult apply(DataCommand command) throws IOException {
-    Entry entry = new Entry(journal.size() + 1, 1, nowMs, DataEntryCodec.encode(List.of(command)));
+    Entry entry =
+        TestEntries.of(journal.size() + 1, 1, nowMs, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     List<CommandResult> results = reference.stateMachine.apply(entry);
     assertThat(restarting.stateMachine.apply(entry)).as("seed %d", seed).isEqualTo(results);

@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.Entry;
-import io.ottla.state.partition.PartitionConfig;
+import io.ottla.replication.api.TestEntries;
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.partition.PartitionListener;
 import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
@@ -141,7 +143,7 @@ class ExactlyOnceTest {
       this.description = description;
       apply(
           new DataCommand.CreatePartition(
-              TOPIC, "t", 0, new PartitionConfig(1 << 12, Long.MAX_VALUE, -1, -1, false)));
+              TOPIC, "t", 0, TestPartitionConfigs.of(1 << 12, Long.MAX_VALUE, -1, -1, false)));
       for (long id = 1; id <= 3; id++) {
         Producer producer = new Producer(id);
         producers.add(producer);
@@ -204,7 +206,9 @@ class ExactlyOnceTest {
     }
 
     private CommandResult append(ByteBuffer batch) throws IOException {
-      return apply(new DataCommand.Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch())));
+      return apply(
+          new DataCommand.Append(
+              TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS))));
     }
 
     private boolean isAcknowledged(CommandResult result) {
@@ -227,7 +231,7 @@ class ExactlyOnceTest {
 
     private CommandResult apply(DataCommand command) throws IOException {
       Entry entry =
-          new Entry(
+          TestEntries.of(
               journal.size() + 1, 1, 10L * journal.size(), DataEntryCodec.encode(List.of(command)));
       journal.add(entry);
       return stateMachine.apply(entry).getFirst();

@@ -3,12 +3,13 @@ package io.ottla.state.datagroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
 import io.ottla.state.datagroup.DataCommand.Append;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
 import io.ottla.state.metadata.Rollback;
-import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdDedupToken.Fingerprint;
@@ -59,7 +60,7 @@ class LostEventsTest {
     replica.restart();
     apply(
         new DataCommand.CreatePartition(
-            TOPIC, "t", 0, new PartitionConfig(1 << 20, 1 << 20, -1, -1, false)));
+            TOPIC, "t", 0, TestPartitionConfigs.of(1 << 20, 1 << 20, -1, -1, false)));
   }
 
   @Test
@@ -116,7 +117,8 @@ class LostEventsTest {
     var end = new Mark(values.length - 1, sequence);
     return append(
         KafkaBatches.batch(-1, -1, -1, values),
-        new SequenceDedupToken(ProducerKey.ofHttp(producer), sequence, Mark.START, end, 1));
+        new SequenceDedupToken(
+            ProducerKey.ofHttp(producer), sequence, Mark.START, end, 1, Owner.ANONYMOUS));
   }
 
   private Append ofKafka(int producer, String... values) {
@@ -222,7 +224,8 @@ class LostEventsTest {
   }
 
   private CommandResult apply(DataCommand command) throws IOException {
-    var entry = new Entry(journal.size() + 1, 1, nowMs++, DataEntryCodec.encode(List.of(command)));
+    var entry =
+        TestEntries.of(journal.size() + 1, 1, nowMs++, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     return replica.stateMachine.apply(entry).getFirst();
   }

@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState.Capture;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.DataCommand.Append;
 import io.ottla.state.datagroup.DataCommand.CreatePartition;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
@@ -32,7 +33,8 @@ import org.junit.jupiter.api.Test;
  */
 class PartitionMetadataTest {
   private static final UUID TOPIC_ID = new UUID(1, 1);
-  private static final PartitionConfig CONFIG = new PartitionConfig(4096, 60_000, -1, -1, false);
+  private static final PartitionConfig CONFIG =
+      TestPartitionConfigs.of(4096, 60_000, -1, -1, false);
   private static final Path BROKER_DIR = Path.of("/broker-1");
   private static final Path PLAIN_DIR = BROKER_DIR.resolve("topics/liked-0");
   private static final Path DIR_WITH_TOPIC_ID = BROKER_DIR.resolve("topics/liked-0." + TOPIC_ID);
@@ -47,7 +49,7 @@ class PartitionMetadataTest {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     batch.append(1, null, ByteBuffer.wrap("a".getBytes(UTF_8)), List.of());
     stateMachine.apply(
-        new Entry(
+        TestEntries.of(
             1,
             1,
             10,

@@ -2,6 +2,7 @@ package io.ottla.state.datagroup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageCounter;
@@ -48,7 +49,8 @@ class ProducerMemoryTest {
     Mark after = new Mark(0, sequence * 31);
     long nowMs = 1_800_000_000_000L + sequence * 1_000;
     var token =
-        new SequenceDedupToken(ProducerKey.ofHttp(producer), sequence, Mark.START, after, nowMs);
+        new SequenceDedupToken(
+            ProducerKey.ofHttp(producer), sequence, Mark.START, after, nowMs, Owner.ANONYMOUS);
     partition.recordAppend(token, sequence * 1_000 + producer, 1, nowMs, StateLimits.UNLIMITED);
   }
 

@@ -3,10 +3,12 @@ package io.ottla.state.datagroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.log.Logs;
 import io.ottla.storage.segment.Segment;
 import java.io.IOException;
@@ -23,9 +25,9 @@ class SegmentLimitTest {
   private static final UUID TOPIC = new UUID(3, 4);
   private static final UUID OTHER_TOPIC = new UUID(5, 6);
   private static final PartitionConfig ONE_BATCH_PER_SEGMENT =
-      new PartitionConfig(1024, Long.MAX_VALUE, -1, -1, false);
+      TestPartitionConfigs.of(1024, Long.MAX_VALUE, -1, -1, false);
   private static final PartitionConfig COMPACTED =
-      new PartitionConfig(
+      TestPartitionConfigs.of(
           1024, 1000, 4000, -1, /* compacted= */ true, /* retentionEnabled= */ false);
   private static final ByteBuffer BATCH = Logs.batch(500, "x".repeat(1000));
   private static final int MAX_SEGMENTS = 36;
@@ -104,7 +106,8 @@ class SegmentLimitTest {
   @Test
   void topicNearItsShareStillRollsAsItsRetentionNeeds() throws IOException {
     apply(
-        new DataCommand.AlterPartition(TOPIC, 0, new PartitionConfig(1024, 1000, 4000, -1, false)));
+        new DataCommand.AlterPartition(
+            TOPIC, 0, TestPartitionConfigs.of(1024, 1000, 4000, -1, false)));
     for (int i = 0; i < 2 * MAX_SEGMENTS; i++) {
       append(TOPIC);
     }
@@ -191,7 +194,8 @@ class SegmentLimitTest {
    */
   private long fillTheShare() throws IOException {
     apply(
-        new DataCommand.AlterPartition(TOPIC, 0, new PartitionConfig(1024, 1000, 4000, -1, false)));
+        new DataCommand.AlterPartition(
+            TOPIC, 0, TestPartitionConfigs.of(1024, 1000, 4000, -1, false)));
     int segments = SegmentLimit.UNCOUNTED_SEGMENTS + MAX_SEGMENTS * 8 / 9 + 1;
     for (int offset = 0; offset < segments; offset++) {
       assertThat(append(TOPIC)).isEqualTo(new CommandResult.Appended(offset));
@@ -217,7 +221,8 @@ class SegmentLimitTest {
   }
 
   private CommandResult apply(DataCommand command) throws IOException {
-    Entry entry = new Entry(journal.size() + 1, 1, nowMs, DataEntryCodec.encode(List.of(command)));
+    Entry entry =
+        TestEntries.of(journal.size() + 1, 1, nowMs, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     return replica.stateMachine.apply(entry).getFirst();
   }

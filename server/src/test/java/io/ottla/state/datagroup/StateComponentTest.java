@@ -3,6 +3,7 @@ package io.ottla.state.datagroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.StateComponent.Tag;
 import io.ottla.state.group.model.CommittedOffset;
@@ -16,7 +17,9 @@ import io.ottla.state.limit.UsageReport;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.DedupToken;
+import io.ottla.state.queue.Opens;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.RetryPolicy;
@@ -54,7 +57,7 @@ class StateComponentTest {
   private static final UUID TOPIC = new UUID(3, 4);
   private static final UUID OFFSETS_TOPIC_ID = new UUID(5, 6);
   private static final PartitionConfig CONFIG =
-      new PartitionConfig(1 << 20, 86_400_000, -1, -1, false);
+      TestPartitionConfigs.of(1 << 20, 86_400_000, -1, -1, false);
   private static final int CHILD = 4;
 
   private final List<Entry> journal = new ArrayList<>();
@@ -304,7 +307,8 @@ class StateComponentTest {
   }
 
   private CommandResult applyAt(DataCommand command, long timeMs) throws IOException {
-    Entry entry = new Entry(journal.size() + 1, 1, timeMs, DataEntryCodec.encode(List.of(command)));
+    Entry entry =
+        TestEntries.of(journal.size() + 1, 1, timeMs, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     return replica.stateMachine.apply(entry).getFirst();
   }
@@ -352,7 +356,7 @@ class StateComponentTest {
   private static List<DataCommand> leaseEvent(int partition) {
     var rules = new QueueCommand.QueueRules(1000, new RetryPolicy(3, 1000, 3_600_000), false, 0);
     return List.of(
-        new DataCommand.OfQueue(queueKey(partition), new QueueCommand.Open(0, false, 1)),
+        new DataCommand.OfQueue(queueKey(partition), Opens.of(0, false, 1)),
         new DataCommand.OfQueue(queueKey(partition), Takes.of(rules, 1, 1, List.of())));
   }
 
@@ -360,7 +364,7 @@ class StateComponentTest {
     QueueKey key = queueKey(partition);
     var attempt = new LoggedAttempt(1, 0, 500, 3, 1, 4, "id", "failed");
     return List.of(
-        new DataCommand.OfQueue(key, new QueueCommand.Open(0, false, 1)),
+        new DataCommand.OfQueue(key, Opens.of(0, false, 1)),
         new DataCommand.LogAttempt(TOPIC, partition, key.sourceId(), attempt));
   }
 
@@ -423,7 +427,8 @@ class StateComponentTest {
   }
 
   private void apply(DataCommand command) throws IOException {
-    Entry entry = new Entry(journal.size() + 1, 1, 1000, DataEntryCodec.encode(List.of(command)));
+    Entry entry =
+        TestEntries.of(journal.size() + 1, 1, 1000, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     replica.stateMachine.apply(entry);
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.hash.Hashing;
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionListener;
@@ -39,7 +39,7 @@ class StateDigestsTest {
       addSlowDigest(state.stateDigests(), 1);
 
       state.apply(
-          new Entry(
+          TestEntries.of(
               1, 1, 1, DataEntryCodec.encode(List.of(new DataCommand.DigestState(2), create))));
       slowState.complete(new byte[0]);
 

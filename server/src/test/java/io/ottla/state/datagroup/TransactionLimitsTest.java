@@ -3,6 +3,7 @@ package io.ottla.state.datagroup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.CommandResult.Appended;
 import io.ottla.state.datagroup.CommandResult.NotAppended;
@@ -12,9 +13,9 @@ import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
-import io.ottla.state.partition.PartitionConfig;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.state.producer.DedupToken;
-import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.Opens;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -190,7 +191,7 @@ class TransactionLimitsTest {
     var queue = new QueueKey(TOPIC, 0, 1);
     var rules = new QueueRules(60_000, RetryPolicy.DEFAULT, false, 0);
     long lease = 7;
-    apply(new DataCommand.OfQueue(queue, new QueueCommand.Open(0, false, 1)));
+    apply(new DataCommand.OfQueue(queue, Opens.of(0, false, 1)));
     apply(new DataCommand.OfQueue(queue, Takes.of(rules, lease, 1, List.of())));
     var accept = AckAndTake.ofAcks(rules, List.of(new Ack(AckType.ACCEPT, lease, 0, 1)));
     var part =
@@ -476,7 +477,7 @@ class TransactionLimitsTest {
   private void createPartition(int partition) throws IOException {
     apply(
         new DataCommand.CreatePartition(
-            TOPIC, "t", partition, new PartitionConfig(1 << 20, 1 << 20, -1, -1, false)));
+            TOPIC, "t", partition, TestPartitionConfigs.of(1 << 20, 1 << 20, -1, -1, false)));
   }
 
   private static TransactionResult resultOf(CommandResult result) {
@@ -493,7 +494,7 @@ class TransactionLimitsTest {
       restarting.simulatePowerFailure(random);
     }
     Entry entry =
-        new Entry(journal.size() + 1, 1, nowMs++, DataEntryCodec.encode(List.of(command)));
+        TestEntries.of(journal.size() + 1, 1, nowMs++, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
     List<CommandResult> results = reference.stateMachine.apply(entry);
     assertThat(restarting.stateMachine.apply(entry)).isEqualTo(results);

@@ -6,14 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
-import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.FileCheck;
 import io.ottla.replication.api.ReplicatedState.Capture;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.datagroup.DataCommand.Append;
 import io.ottla.state.datagroup.DataCommand.CreatePartition;
 import io.ottla.state.datagroup.DataCommand.DropPartition;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.state.partition.TestPartitionConfigs;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
@@ -33,7 +34,8 @@ import org.junit.jupiter.api.Test;
 class UnknownDirectoriesTest {
   private static final UUID OLD_ID = new UUID(1, 1);
   private static final UUID NEW_ID = new UUID(3, 3);
-  private static final PartitionConfig CONFIG = new PartitionConfig(4096, 60_000, -1, -1, false);
+  private static final PartitionConfig CONFIG =
+      TestPartitionConfigs.of(4096, 60_000, -1, -1, false);
   private static final Path BROKER_DIR = Path.of("/broker-1");
   private static final Path TOPICS_DIR = BROKER_DIR.resolve("topics");
   private static final Path PLAIN_DIR = TOPICS_DIR.resolve("liked-0");
@@ -180,7 +182,7 @@ class UnknownDirectoriesTest {
   private void apply(DataGroupStateMachine stateMachine, DataCommand... commands)
       throws IOException {
     index++;
-    stateMachine.apply(new Entry(index, 1, 10, DataEntryCodec.encode(List.of(commands))));
+    stateMachine.apply(TestEntries.of(index, 1, 10, DataEntryCodec.encode(List.of(commands))));
   }
 
   private static CreatePartition create(UUID topicId) {

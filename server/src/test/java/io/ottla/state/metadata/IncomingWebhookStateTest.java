@@ -2,7 +2,7 @@ package io.ottla.state.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.IncomingWebhook.Verification;
@@ -66,7 +66,8 @@ class IncomingWebhookStateTest {
 
   private void apply(MetadataCommand command) throws IOException {
     metadata.apply(
-        new Entry(metadata.view().appliedIndex() + 1, 1, 1_000, MetadataCodec.encode(command)));
+        TestEntries.of(
+            metadata.view().appliedIndex() + 1, 1, 1_000, MetadataCodec.encode(command)));
   }
 
   /** Version 0 stands for no webhook. */

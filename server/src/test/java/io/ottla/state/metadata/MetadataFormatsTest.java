@@ -2,7 +2,7 @@ package io.ottla.state.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Queue.QueueSource;
@@ -45,7 +45,7 @@ class MetadataFormatsTest {
     long index = 0;
     for (MetadataCommand command : commands) {
       index++;
-      metadata.apply(new Entry(index, 1, 1_000 * index, MetadataCodec.encode(command)));
+      metadata.apply(TestEntries.of(index, 1, 1_000 * index, MetadataCodec.encode(command)));
     }
 
     Golden golden = Golden.named("metadata-group");
@@ -67,7 +67,7 @@ class MetadataFormatsTest {
     long index = 0;
     for (MetadataCommand command :
         List.of(new MetadataCommand.InitializeCluster(Fixtures.identity(7, 1)), create, stale)) {
-      metadata.apply(new Entry(++index, 1, 1_000, MetadataCodec.encode(command)));
+      metadata.apply(TestEntries.of(++index, 1, 1_000, MetadataCodec.encode(command)));
     }
 
     metadata.restore(Optional.of(metadata.capture().state()));
@@ -92,7 +92,7 @@ class MetadataFormatsTest {
     long index = 0;
     for (MetadataCommand command :
         List.of(new MetadataCommand.InitializeCluster(Fixtures.identity(7, 1)), create, reject)) {
-      metadata.apply(new Entry(++index, 1, 1_000, MetadataCodec.encode(command)));
+      metadata.apply(TestEntries.of(++index, 1, 1_000, MetadataCodec.encode(command)));
     }
 
     metadata.restore(Optional.of(metadata.capture().state()));

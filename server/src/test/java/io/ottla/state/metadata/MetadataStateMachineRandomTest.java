@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.topic.TopicExpansion;
@@ -70,7 +71,7 @@ class MetadataStateMachineRandomTest {
         MetadataResult expected = applyToModel(command, 5000 + index);
 
         ByteBuffer payload = MetadataCodec.encode(command);
-        Entry entry = new Entry(index, 1, 5000 + index, payload);
+        Entry entry = TestEntries.of(index, 1, 5000 + index, payload);
         MetadataResult result = reference.apply(entry);
         MetadataResult restartedResult = restarted.apply(entry);
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.time.ClockReading;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.storage.record.Compression;
 import io.ottla.testkit.TestScale;
@@ -260,12 +260,14 @@ class MetadataStateMachineTest {
     ClusterView before = metadata.view();
     ByteBuffer payload = ByteBuffer.wrap(new byte[] {2, '{', '}'});
 
-    assertThatThrownBy(() -> metadata.apply(new Entry(2, 1, 0, payload)))
+    assertThatThrownBy(() -> metadata.apply(TestEntries.of(2, 1, 0, payload)))
         .isInstanceOf(IOException.class);
     assertThat(metadata.view()).isSameAs(before);
     assertThatIllegalStateException()
         .isThrownBy(
-            () -> metadata.apply(new Entry(1, 1, 0, MetadataCodec.encode(createCommand("a", 3)))));
+            () ->
+                metadata.apply(
+                    TestEntries.of(1, 1, 0, MetadataCodec.encode(createCommand("a", 3)))));
   }
 
   @Test
@@ -313,7 +315,7 @@ class MetadataStateMachineTest {
   private MetadataResult apply(MetadataCommand command) throws IOException {
     index++;
     ByteBuffer payload = MetadataCodec.encode(command).asReadOnlyBuffer();
-    return metadata.apply(new Entry(index, 1, 1000 + index, payload));
+    return metadata.apply(TestEntries.of(index, 1, 1000 + index, payload));
   }
 
   @Test

@@ -3,7 +3,7 @@ package io.ottla.state.metadata;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
@@ -207,6 +207,6 @@ class MetadataUsageTest {
   }
 
   private MetadataResult apply(MetadataCommand command) throws IOException {
-    return metadata.apply(new Entry(++index, 1, 0, MetadataCodec.encode(command)));
+    return metadata.apply(TestEntries.of(++index, 1, 0, MetadataCodec.encode(command)));
   }
 }

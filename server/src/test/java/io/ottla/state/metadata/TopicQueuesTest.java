@@ -2,7 +2,7 @@ package io.ottla.state.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -96,6 +96,6 @@ class TopicQueuesTest {
 
   private void apply(MetadataCommand command) throws IOException {
     long index = Math.max(0, metadata.view().appliedIndex()) + 1;
-    metadata.apply(new Entry(index, 1, index, MetadataCodec.encode(command)));
+    metadata.apply(TestEntries.of(index, 1, index, MetadataCodec.encode(command)));
   }
 }

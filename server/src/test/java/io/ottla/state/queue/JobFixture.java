@@ -137,7 +137,7 @@ final class JobFixture {
             .filter(offset -> !isErased(offset))
             .mapToObj(offset -> new Scan.Match(offset, keyOf(offset), publishedDueMs(offset)))
             .toList();
-    var found = List.of(new Scan.QueueMatches(key.sourceId(), end, matches));
+    var found = List.of(new Scan.QueueMatches(key.sourceId(), end, matches, List.of()));
     Scan.Scope scope = rescan == null ? Scan.Scope.SHARED : Scan.Scope.RESCAN;
     apply(key.withSource(0), new Scan(scan.partition.revision, scope, from, end, found));
   }

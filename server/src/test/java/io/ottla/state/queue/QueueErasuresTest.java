@@ -69,7 +69,8 @@ class QueueErasuresTest {
     queue.publish(0);
     queue.publish(0);
     long revision = queue.query(view -> view.state.scan.partition.revision);
-    var found = new Scan.QueueMatches(queue.key.sourceId(), 1, List.of(new Scan.Match(0, 1, 0)));
+    var found =
+        new Scan.QueueMatches(queue.key.sourceId(), 1, List.of(new Scan.Match(0, 1, 0)), List.of());
 
     queue.erase(0);
     queue.apply(

@@ -104,8 +104,8 @@ public final class QueueModel implements Runnable {
   @Override
   public void run() {
     forEachReplica(queues -> queues.advanceTo(ClockReading.of(nowMs)));
-    forEachReplica(queues -> queues.apply(KEY, new QueueCommand.Open(0, false, 1), 0, 0));
-    forEachReplica(queues -> queues.apply(NEIGHBOR, new QueueCommand.Open(0, false, 1), 0, 0));
+    forEachReplica(queues -> queues.apply(KEY, Opens.of(0, false, 1), 0, 0));
+    forEachReplica(queues -> queues.apply(NEIGHBOR, Opens.of(0, false, 1), 0, 0));
     for (int step = 0; step < STEPS; step++) {
       int action = random.nextInt(200);
       if (action < 30) {

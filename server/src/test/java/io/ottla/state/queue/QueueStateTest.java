@@ -194,7 +194,7 @@ class QueueStateTest {
   @ValueSource(booleans = {true, false})
   void queueThatStartsAfterRestoredEventsReceivesTheScheduledOnes(boolean ordered) {
     rules = new QueueRules(1000, RetryPolicy.DEFAULT, ordered, 0);
-    var open = new QueueCommand.Open(10, true, nowMs, 1);
+    var open = new QueueCommand.Open(10, true, nowMs, 1, ScanRules.NONE);
     table
         .schedules()
         .scheduleRestored(
@@ -343,8 +343,7 @@ class QueueStateTest {
 
   private List<Worker> workersOfAnotherOwner(int queues) {
     List<Worker> workers = LongStream.range(2, 2L + queues).mapToObj(Worker::new).toList();
-    workers.forEach(
-        other -> table.apply(other.key, new QueueCommand.Open(0, false, 2), 0, endOffset));
+    workers.forEach(other -> table.apply(other.key, Opens.of(0, false, 2), 0, endOffset));
     return workers;
   }
 
@@ -412,7 +411,7 @@ class QueueStateTest {
     worker.take(2).forEach(range -> worker.ack(ackOf(AckType.ACCEPT, range)));
     worker.take(1).forEach(range -> worker.ack(ackOf(AckType.REJECT, range)));
 
-    table.apply(worker.key, new QueueCommand.Open(6, true, 1), 1, endOffset);
+    table.apply(worker.key, Opens.of(6, true, 1), 1, endOffset);
 
     assertThat(worker.counts())
         .isEqualTo(new QueueCounts(4, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 3, Optional.empty(), 0));
@@ -450,7 +449,7 @@ class QueueStateTest {
     Worker(long sourceId) {
       key = new QueueKey(TOPIC, 0, sourceId);
       advance(0);
-      table.apply(key, new QueueCommand.Open(0, false, 1), 0, endOffset);
+      table.apply(key, Opens.of(0, false, 1), 0, endOffset);
     }
 
     /** Takes and acknowledges events until none is due. */

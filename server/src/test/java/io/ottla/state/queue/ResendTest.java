@@ -67,7 +67,7 @@ class ResendTest {
 
   private void open(long offset) {
     table.advanceTo(ClockReading.of(1));
-    table.apply(KEY, new QueueCommand.Open(offset, false, 1), 0, END_OFFSET);
+    table.apply(KEY, Opens.of(offset, false, 1), 0, END_OFFSET);
   }
 
   private QueueResult apply(QueueCommand command) {

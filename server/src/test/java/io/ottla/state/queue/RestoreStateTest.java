@@ -53,6 +53,6 @@ class RestoreStateTest {
     original.publish(0);
     original.take(1);
     original.ack(new Ack(AckType.REJECT, 1, 0, 1));
-    return original.table.export(original.key, new QueueCommand.Open(0, false, 1), 0, 1, 10);
+    return original.table.export(original.key, Opens.of(0, false, 1), 0, 1, 10);
   }
 }

@@ -2,7 +2,6 @@ package io.ottla.http.wire.head;
 
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpFields;
@@ -25,13 +24,6 @@ public final class RequestHeaders {
 
   RequestHeaders(HttpFields fields) {
     this.fields = fields;
-  }
-
-  /** Returns headers with these names and values. */
-  public static RequestHeaders of(Map<String, String> values) {
-    HttpFields.Mutable fields = HttpFields.build();
-    values.forEach(fields::add);
-    return new RequestHeaders(fields.asImmutable());
   }
 
   /** Returns the first value of a header, or empty if it is absent. */

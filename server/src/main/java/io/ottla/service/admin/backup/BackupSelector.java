@@ -14,9 +14,7 @@ import java.util.Optional;
  * @param acceptsLoss whether to do without the damaged batches of segments
  */
 public record BackupSelector(
-    Optional<BucketUrl> from, Optional<String> cluster, Optional<Instant> at, boolean acceptsLoss) {
-  /** Selects a restore point that must be intact. */
-  public BackupSelector(Optional<BucketUrl> from, Optional<String> cluster, Optional<Instant> at) {
-    this(from, cluster, at, false);
-  }
-}
+    Optional<BucketUrl> from,
+    Optional<String> cluster,
+    Optional<Instant> at,
+    boolean acceptsLoss) {}

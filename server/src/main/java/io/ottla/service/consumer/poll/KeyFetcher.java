@@ -79,10 +79,6 @@ final class KeyFetcher {
     this.order = order;
   }
 
-  KeyOrder order() {
-    return order;
-  }
-
   /** Returns whether a read from the newest event has returned the oldest one. */
   boolean isComplete() {
     return isComplete;

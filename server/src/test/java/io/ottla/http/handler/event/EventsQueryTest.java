@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.routing.Request;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.routing.TestRequests;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.reader.ReadLimits;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +27,7 @@ class EventsQueryTest {
     Map<String, String> query = new HashMap<>(Map.of("topic", "t", "partition", "0"));
     query.put(name, value);
     return EventsQuery.parse(
-        new Request(List.of(), query, RequestHeaders.of(headers), new byte[0], 0));
+        TestRequests.anonymous(List.of(), query, TestHeaders.of(headers), new byte[0], 0));
   }
 
   @Test
@@ -81,7 +81,7 @@ class EventsQueryTest {
       query.put(parts[0], parts[1]);
     }
     return EventsQuery.parse(
-        new Request(List.of(), query, RequestHeaders.of(headers), new byte[0], 0));
+        TestRequests.anonymous(List.of(), query, TestHeaders.of(headers), new byte[0], 0));
   }
 
   @Test

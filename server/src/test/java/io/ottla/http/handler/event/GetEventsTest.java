@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.routing.TestRequests;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
@@ -57,12 +58,8 @@ class GetEventsTest {
   }
 
   private static Request request(String accept) {
-    return new Request(
-        List.of(),
-        Map.of("topic", "t"),
-        RequestHeaders.of(Map.of("Accept", accept)),
-        new byte[0],
-        0);
+    return TestRequests.anonymous(
+        List.of(), Map.of("topic", "t"), TestHeaders.of(Map.of("Accept", accept)), new byte[0], 0);
   }
 
   @Test

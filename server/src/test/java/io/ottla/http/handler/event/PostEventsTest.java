@@ -10,7 +10,8 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Request.RequestMemory;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.StreamLimit;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.routing.TestRequests;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
@@ -78,10 +79,10 @@ class PostEventsTest {
     return new Request(
         List.of(),
         query,
-        RequestHeaders.of(Map.of()),
+        TestHeaders.of(Map.of()),
         bytes,
         bytes.length,
-        RequestMemory.unbounded(),
+        TestRequests.unboundedMemory(),
         Principal.ANONYMOUS,
         WaitingClient.ALWAYS_CONNECTED,
         StreamLimit.NONE,
@@ -179,7 +180,7 @@ class PostEventsTest {
     return new Request(
         List.of(),
         Map.of(),
-        RequestHeaders.of(Map.of()),
+        TestHeaders.of(Map.of()),
         body,
         body.length,
         requestMemory,

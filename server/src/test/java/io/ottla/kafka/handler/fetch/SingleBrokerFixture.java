@@ -16,6 +16,7 @@ import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.kafka.wire.ResponseShapes;
+import io.ottla.kafka.wire.TestRequestBudgets;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -70,7 +71,8 @@ public final class SingleBrokerFixture implements AutoCloseable {
                 new SystemDisk(),
                 InstantSource.system(),
                 customize.apply(TestDeployment.settings()),
-                directory));
+                directory),
+            Optional::empty);
     services = TestServices.start(deployment);
     unwrap(
         services
@@ -187,7 +189,8 @@ public final class SingleBrokerFixture implements AutoCloseable {
             "test",
             InetAddress.getLoopbackAddress(),
             new Principal("somebody", permissions, RateLimits.NONE, "", Authentication.NONE),
-            services));
+            services),
+        TestRequestBudgets.unbounded());
   }
 
   /** Returns the body of a response, which must be {@link Response.Ready}. */

@@ -4,6 +4,7 @@ import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
 import io.ottla.kafka.wire.BudgetExceededException;
 import io.ottla.kafka.wire.RequestBudget;
+import io.ottla.kafka.wire.TestRequestBudgets;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import java.util.List;
 
@@ -27,7 +28,7 @@ public final class ConsumerProtocolFuzzTarget {
   }
 
   private static boolean decode(byte[] input) {
-    try (RequestBudget budget = RequestBudget.unbounded()) {
+    try (RequestBudget budget = TestRequestBudgets.unbounded()) {
       int topics =
           ConsumerProtocolCodec.decodeTopics(ConsumerProtocolCodec.PROTOCOL_TYPE, input, budget)
               .size();

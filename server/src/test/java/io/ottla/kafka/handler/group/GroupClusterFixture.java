@@ -40,7 +40,7 @@ final class GroupClusterFixture implements AutoCloseable {
   final Services services;
 
   GroupClusterFixture(Path directory, int brokers) throws IOException {
-    deployment = Deployment.open(TestDeployment.config(directory));
+    deployment = Deployment.open(TestDeployment.config(directory), Optional::empty);
     services = TestServices.start(deployment);
     server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
     ports = BrokerPorts.start(deployment, server::listen);

@@ -7,10 +7,10 @@ import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.state.metadata.Topic;
-import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -51,9 +51,8 @@ class BucketOutageTest {
   @BeforeEach
   void offloadAndFail(@TempDir Path directory) throws Exception {
     var eager =
-        BucketSettings.of(bucket)
-            .withBackupInterval(Duration.ofMillis(100))
-            .withLocalRetention(Optional.of(Duration.ZERO));
+        TestBucketSettings.withLocalRetention(
+            TestBucketSettings.of(bucket, Duration.ofMillis(100)), Optional.of(Duration.ZERO));
     broker = new SingleBrokerFixture(directory, settings -> settings.withBucket(eager));
     address = broker.listen();
     try (Admin admin = Admin.create(KafkaClients.config(address))) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.listener.AdvertisedAddress;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
@@ -83,7 +84,7 @@ class IdempotentProducerFaultTest {
   @Test
   void writesEachValueExactlyOnceAndInOrder() throws Exception {
     assumeTrue(Loopback.canBind(PROXY_HOST), "the proxies need the loopback address " + PROXY_HOST);
-    Deployment deployment = closeAfterTest(Deployment.open(config()));
+    Deployment deployment = closeAfterTest(Deployment.open(config(), Optional::empty));
     Services services = closeAfterTest(TestServices.start(deployment));
     ServingCluster cluster = startCluster(deployment, services);
     Topic topic = cluster.view().topic("survives").orElseThrow();
@@ -122,10 +123,16 @@ class IdempotentProducerFaultTest {
   }
 
   private DeploymentConfig config() {
-    return new DeploymentConfig(
+    return TestDeployment.config(
         List.of(directory),
         new ServerAddress(
-            "127.0.0.1", 8080, new KafkaAddress("127.0.0.1", PROXY_HOST, OptionalInt.empty())),
+            "127.0.0.1",
+            8080,
+            new KafkaAddress(
+                "127.0.0.1",
+                List.of(new AdvertisedAddress(PROXY_HOST, OptionalInt.empty())),
+                OptionalInt.empty(),
+                List.of())),
         new SystemDisk(),
         InstantSource.system(),
         TestDeployment.settings(),

@@ -8,6 +8,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.ClientRecords;
+import io.ottla.kafka.wire.TestRequestBudgets;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -275,7 +276,13 @@ class ProduceTest {
     private Errors send(ListenerBroker listenerBroker, ProduceRequestData request)
         throws InterruptedException {
       broker.awaitLeader(topic, 0);
-      var call = new Call<>(template.version(), request, listenerBroker, template.client());
+      var call =
+          new Call<>(
+              template.version(),
+              request,
+              listenerBroker,
+              template.client(),
+              TestRequestBudgets.unbounded());
       return Errors.forCode(onlyPartition(body(produce.handle(call))).errorCode());
     }
   }

@@ -11,6 +11,7 @@ import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.server.TestKafkaServers;
+import io.ottla.kafka.wire.TestRequestBudgets;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authentication.Authentication;
@@ -55,7 +56,7 @@ final class AdminApiFixture implements AutoCloseable {
   private final Services services;
 
   AdminApiFixture(Path directory) throws IOException {
-    deployment = Deployment.open(TestDeployment.config(directory));
+    deployment = Deployment.open(TestDeployment.config(directory), Optional::empty);
     services = TestServices.start(deployment);
     unwrap(
         services
@@ -209,7 +210,8 @@ final class AdminApiFixture implements AutoCloseable {
                       version,
                       (T) request,
                       new ListenerBroker(cluster(), brokerId),
-                      new Client("test", InetAddress.getLoopbackAddress(), principal, services)));
+                      new Client("test", InetAddress.getLoopbackAddress(), principal, services),
+                      TestRequestBudgets.unbounded()));
       return ((Response.Ready) response).body().data();
     } catch (InterruptedException e) {
       throw new AssertionError(e);

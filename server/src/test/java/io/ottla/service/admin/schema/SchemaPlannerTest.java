@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.DescriptorProtos;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.replication.api.Entry;
+import io.ottla.replication.api.TestEntries;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.schema.SchemaPlanner.Plan;
@@ -438,6 +438,7 @@ class SchemaPlannerTest {
 
   private MetadataResult apply(MetadataCommand command) throws IOException {
     return metadata.apply(
-        new Entry(metadata.view().appliedIndex() + 1, 1, 1_000, MetadataCodec.encode(command)));
+        TestEntries.of(
+            metadata.view().appliedIndex() + 1, 1, 1_000, MetadataCodec.encode(command)));
   }
 }

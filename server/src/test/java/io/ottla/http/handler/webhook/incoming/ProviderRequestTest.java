@@ -7,7 +7,8 @@ import com.google.common.hash.Hashing;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Request.RequestMemory;
-import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.routing.TestRequests;
+import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.state.metadata.IncomingWebhook;
@@ -45,7 +46,8 @@ class ProviderRequestTest {
 
   private static Request withFullPool(String body) {
     byte[] bytes = body.getBytes(UTF_8);
-    var usual = new Request(List.of(), Map.of(), RequestHeaders.of(Map.of()), bytes, bytes.length);
+    var usual =
+        TestRequests.anonymous(List.of(), Map.of(), TestHeaders.of(Map.of()), bytes, bytes.length);
     return new Request(
         usual.pathParameters(),
         usual.query(),
