@@ -58,6 +58,7 @@ import org.slf4j.LoggerFactory;
 final class ClusterProvisioner {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterProvisioner.class);
   private static final Duration PREFERRED_LEADER_TIMEOUT = Duration.ofSeconds(3);
+  private static final String CACHE_DIRECTORY = ".segment-cache";
 
   /**
    * Limits how many cluster numbers a restore may skip, because skipped numbers can never be used.
@@ -110,7 +111,16 @@ final class ClusterProvisioner {
     DeploymentFiles deploymentFiles =
         DeploymentFiles.open(config.disk(), directories.dataDirectories(), files);
     return new ClusterProvisioner(
-        config, directories, files, deploymentFiles, mode, ClusterTiering.openCache(config));
+        config, directories, files, deploymentFiles, mode, openSegmentCache(config));
+  }
+
+  /** Opens the process's cache of offloaded segments, in its first data directory. */
+  private static SegmentCache openSegmentCache(DeploymentConfig config) throws IOException {
+    long capacityBytes = config.settings().bucket().map(BucketSettings::cacheBytes).orElse(0L);
+    return SegmentCache.open(
+        config.disk(),
+        config.dataDirectories().getFirst().resolve(CACHE_DIRECTORY),
+        SegmentCache.Config.of(capacityBytes));
   }
 
   /** Returns a meter of this node's capacity for brokers. */

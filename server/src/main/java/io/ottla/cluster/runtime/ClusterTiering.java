@@ -9,7 +9,6 @@ import io.ottla.storage.bucket.NoSuchObjectException;
 import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.RemoteLogStore;
 import io.ottla.storage.segment.RemoteSegment;
-import io.ottla.storage.segment.SegmentCache;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -19,18 +18,7 @@ import java.util.Optional;
 
 /** Connects a cluster's logs to the bucket, for offloading and reading segments. Stateless. */
 final class ClusterTiering {
-  private static final String CACHE_DIRECTORY = ".segment-cache";
-
   private ClusterTiering() {}
-
-  /** Opens the process's cache of offloaded segments, in its first data directory. */
-  static SegmentCache openCache(DeploymentConfig config) throws IOException {
-    long capacityBytes = config.settings().bucket().map(BucketSettings::cacheBytes).orElse(0L);
-    return SegmentCache.open(
-        config.disk(),
-        config.dataDirectories().getFirst().resolve(CACHE_DIRECTORY),
-        SegmentCache.Config.of(capacityBytes));
-  }
 
   /**
    * Returns the store from which a cluster reads its offloaded segments, even if it offloads no

@@ -1,5 +1,7 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.transport.ClusterNetwork;
@@ -22,7 +24,7 @@ final class LeaderChangeLogger {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderChangeLogger.class);
 
   /** A leader is logged as lost when it is absent in two consecutive checks. */
-  static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final String clusterName;
   private final ClusterNetwork network;
@@ -49,8 +51,13 @@ final class LeaderChangeLogger {
     this.leaderOf = leaderOf;
   }
 
+  /** Returns the task that checks the leaders, without starting it. */
+  RecurringTask newTask(IdleTracker idleTracker) {
+    return new RecurringTask("leader-log-" + clusterName, CHECK_INTERVAL, idleTracker, this::check);
+  }
+
   /** Logs the changes since the last check. */
-  void check() {
+  private void check() {
     Set<Integer> newlyLost = new TreeSet<>();
     Map<Integer, Integer> restored = new TreeMap<>();
     Map<Integer, Integer> changed = new TreeMap<>();

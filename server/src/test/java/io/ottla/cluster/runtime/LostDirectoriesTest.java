@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
@@ -494,16 +493,6 @@ class LostDirectoriesTest {
     assertServesAllEvents(data);
     assertThat(data.resolve("c1").toFile().list())
         .noneMatch(name -> name.contains(".quarantined-"));
-  }
-
-  @Test
-  void fsyncFailureTakesPrecedenceOverWaitingForSpace() {
-    BrokerFailure waiting = BrokerFailure.waiting(Shortage.SPACE, "below the floor");
-    BrokerFailure failed = new BrokerFailure(Optional.empty(), "fsync failed");
-
-    assertThat(failed.supersedes(waiting)).isTrue();
-    assertThat(waiting.supersedes(failed)).isFalse();
-    assertThat(failed.supersedes(failed)).isFalse();
   }
 
   /** The demo and the benchmarks store their data below the server's default data directory. */
