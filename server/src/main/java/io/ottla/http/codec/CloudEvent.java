@@ -3,10 +3,11 @@ package io.ottla.http.codec;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Utf8;
 import io.ottla.http.wire.head.MediaType;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.webhook.ContentTypes;
 import io.ottla.storage.record.Header;
 import java.net.URI;
@@ -42,7 +43,7 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
    *
    * @param assignsId whether to deduplicate the event by its source and id
    */
-  Event toEvent(boolean assignsId) throws InvalidJsonException {
+  Event toEvent(boolean assignsId) {
     validate();
     List<Header> headers = new ArrayList<>();
     int sizeBytes = 0;
@@ -69,7 +70,7 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
     return assignsId ? event.withId(deduplicationId()) : event;
   }
 
-  private void validate() throws InvalidJsonException {
+  private void validate() {
     for (String name : attributes.keySet()) {
       if (!NAME.matcher(name).matches() || name.equals("data")) {
         throw invalid(
@@ -95,7 +96,7 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
     }
   }
 
-  private void validateContentType() throws InvalidJsonException {
+  private void validateContentType() {
     String contentType = attributes.get(CONTENT_TYPE);
     if (contentType == null) {
       return;
@@ -130,15 +131,17 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
     return bytes.length <= Event.MAX_ID_BYTES ? id : UUID.nameUUIDFromBytes(bytes).toString();
   }
 
-  static InvalidJsonException tooManyAttributes() {
-    return InvalidJsonException.body(
+  static ServiceException tooManyAttributes() {
+    return new ServiceException(
+        ErrorCode.INVALID_REQUEST,
         "A CloudEvent may have at most %s attributes, with %s bytes in total."
             .formatted(MAX_ATTRIBUTES, MAX_ATTRIBUTE_BYTES));
   }
 
-  static InvalidJsonException invalid(String name, String rule) {
+  static ServiceException invalid(String name, String rule) {
     String displayName = ServiceError.abbreviate(name);
-    return InvalidJsonException.field(
-        displayName, "The CloudEvent's \"" + displayName + "\" " + rule + ".");
+    return ServiceError.invalid(
+            displayName, "The CloudEvent's \"" + displayName + "\" " + rule + ".")
+        .exception();
   }
 }

@@ -2,7 +2,6 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.Ascii;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonScanner;
 import io.ottla.http.json.Utf8;
@@ -10,7 +9,7 @@ import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.head.RequestHeaders.RawHeader;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -56,7 +55,7 @@ public final class CloudEventsParser {
   }
 
   /** Parses the binary mode, in which the attributes are headers and the body is the data. */
-  public Event parseBinary(RequestHeaders headers) throws InvalidJsonException {
+  public Event parseBinary(RequestHeaders headers) {
     Map<String, String> attributes = new LinkedHashMap<>();
     for (RawHeader header : headers.withPrefix(HEADER_PREFIX)) {
       String name = header.name().substring(HEADER_PREFIX.length()).toLowerCase(Locale.ROOT);
@@ -73,7 +72,7 @@ public final class CloudEventsParser {
    * Decodes a value according to section 3.1.3.2. The Java SDK does not percent-encode, so a value
    * that cannot be the result of encoding is taken literally.
    */
-  private static String decodeHeader(String name, String value) throws InvalidJsonException {
+  private static String decodeHeader(String name, String value) {
     boolean isQuoted = value.length() >= 2 && value.startsWith("\"") && value.endsWith("\"");
     String text =
         isQuoted ? value.substring(1, value.length() - 1).replaceAll("\\\\(.)", "$1") : value;
@@ -86,46 +85,47 @@ public final class CloudEventsParser {
   }
 
   /** Parses the JSON event format: one object, or a batch, which is an array and may be empty. */
-  public List<Event> parseJson(boolean isBatch) throws InvalidJsonException {
+  public List<Event> parseJson(boolean isBatch) {
     if (!Utf8.isValid(body, fromBytes, lengthBytes)) {
-      throw InvalidJsonException.body("The body is not valid UTF-8.");
+      throw new ServiceException(ErrorCode.INVALID_REQUEST, "The body is not valid UTF-8.");
     }
     try (JsonParser parser = Json.parser(body, fromBytes, lengthBytes)) {
       parser.nextToken();
       List<Event> events = isBatch ? readBatch(parser) : List.of(readEvent(parser));
       if (parser.nextToken() != null) {
-        throw InvalidJsonException.body("The body must be a single JSON value.");
+        throw new ServiceException(
+            ErrorCode.INVALID_REQUEST, "The body must be a single JSON value.");
       }
       return events;
     } catch (JacksonException e) {
-      throw new InvalidJsonException(Json.parseError(e));
+      throw Json.parseError(e).exception();
     }
   }
 
-  private List<Event> readBatch(JsonParser parser) throws InvalidJsonException {
+  private List<Event> readBatch(JsonParser parser) {
     if (parser.currentToken() != JsonToken.START_ARRAY) {
-      throw InvalidJsonException.body("A batch of CloudEvents must be a JSON array.");
+      throw new ServiceException(
+          ErrorCode.INVALID_REQUEST, "A batch of CloudEvents must be a JSON array.");
     }
     List<Event> events = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (events.size() == MAX_BATCH_EVENTS) {
-        throw new InvalidJsonException(
-            ServiceError.of(
-                ErrorCode.BATCH_TOO_LARGE,
-                "A batch may contain at most " + MAX_BATCH_EVENTS + " CloudEvents."));
+        throw new ServiceException(
+            ErrorCode.BATCH_TOO_LARGE,
+            "A batch may contain at most " + MAX_BATCH_EVENTS + " CloudEvents.");
       }
       try {
         events.add(readEvent(parser));
-      } catch (InvalidJsonException e) {
-        throw new InvalidJsonException(e.error().atIndex(events.size()));
+      } catch (ServiceException e) {
+        throw e.error().atIndex(events.size()).exception();
       }
     }
     return events;
   }
 
-  private Event readEvent(JsonParser parser) throws InvalidJsonException {
+  private Event readEvent(JsonParser parser) {
     if (parser.currentToken() != JsonToken.START_OBJECT) {
-      throw InvalidJsonException.body("A CloudEvent must be a JSON object.");
+      throw new ServiceException(ErrorCode.INVALID_REQUEST, "A CloudEvent must be a JSON object.");
     }
     Map<String, String> members = new LinkedHashMap<>();
     Set<String> names = new HashSet<>();
@@ -151,7 +151,7 @@ public final class CloudEventsParser {
     return new CloudEvent(members, data).toEvent(assignsIds);
   }
 
-  private ByteBuffer readRawValue(JsonParser parser) throws InvalidJsonException {
+  private ByteBuffer readRawValue(JsonParser parser) {
     int from = fromBytes + (int) parser.currentTokenLocation().getByteOffset();
     int to = new JsonScanner(body, lengthBytes, Json.MAX_DEPTH).findValueEnd(from, Json.MAX_DEPTH);
     if (to < 0) {
@@ -168,7 +168,7 @@ public final class CloudEventsParser {
    * @param json the member {@code data} as it was sent, or null if it is absent
    */
   private static @Nullable ByteBuffer extractData(
-      Map<String, String> members, @Nullable ByteBuffer json) throws InvalidJsonException {
+      Map<String, String> members, @Nullable ByteBuffer json) {
     String text = members.remove(DATA);
     String base64 = members.remove(DATA_BASE64);
     boolean isNull = json == null || json.get(json.position()) == 'n';

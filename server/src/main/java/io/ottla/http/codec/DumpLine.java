@@ -1,8 +1,8 @@
 package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
+import io.ottla.platform.result.ServiceError;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
@@ -45,7 +45,7 @@ public final class DumpLine implements LineParser {
   }
 
   @Override
-  public @Nullable Event parse(byte[] bytes, int from, int to) throws InvalidJsonException {
+  public @Nullable Event parse(byte[] bytes, int from, int to) {
     isPositionLine = false;
     Event event = EventLine.parseObject(json, FIELDS, this::readMetadataField, bytes, from, to);
     return isPositionLine
@@ -56,13 +56,14 @@ public final class DumpLine implements LineParser {
         };
   }
 
-  private boolean readMetadataField(String name, JsonParser parser) throws InvalidJsonException {
+  private boolean readMetadataField(String name, JsonParser parser) {
     switch (name) {
       case "topic", "offset", "uid", "decode_error" -> {}
       case "cursor", "skipped" -> isPositionLine = true;
       case "error" ->
-          throw InvalidJsonException.field(
-              "error", "The dump ended with an error at this point, so events are missing.");
+          throw ServiceError.invalid(
+                  "error", "The dump ended with an error at this point, so events are missing.")
+              .exception();
       default -> {
         return false;
       }

@@ -2,12 +2,13 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.Ascii;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonScanner;
 import io.ottla.http.json.JsonScanner.ScanResult;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.json.Utf8;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ public final class EventLine implements LineParser {
   private final LineJson json = new LineJson();
 
   @Override
-  public Event parse(byte[] bytes, int from, int to) throws InvalidJsonException {
+  public Event parse(byte[] bytes, int from, int to) {
     Event event = parseFast(bytes, from, to);
     return event != null ? event : parseFull(bytes, from, to);
   }
@@ -113,7 +114,7 @@ public final class EventLine implements LineParser {
   }
 
   /** Parses any valid event line, without using the fast path. */
-  Event parseFull(byte[] bytes, int from, int to) throws InvalidJsonException {
+  Event parseFull(byte[] bytes, int from, int to) {
     return parseObject(json, FIELDS, (_, _) -> false, bytes, from, to);
   }
 
@@ -125,7 +126,7 @@ public final class EventLine implements LineParser {
      *
      * @return false, without advancing the parser, if the field is not recognized
      */
-    boolean tryRead(String name, JsonParser parser) throws InvalidJsonException;
+    boolean tryRead(String name, JsonParser parser);
   }
 
   /** Parses an event object that may contain additional fields. */
@@ -135,15 +136,14 @@ public final class EventLine implements LineParser {
       ExtraFieldReader extraFields,
       byte[] bytes,
       int from,
-      int to)
-      throws InvalidJsonException {
+      int to) {
     if (!Utf8.isValid(bytes, from, to)) {
-      throw InvalidJsonException.body("The line is not valid UTF-8.");
+      throw new ServiceException(ErrorCode.INVALID_REQUEST, "The line is not valid UTF-8.");
     }
     try (JsonParser parser = json.parser(bytes, from, to)) {
       EventParser eventParser = new EventParser(knownFields, parser, bytes, from, to);
       if (parser.nextToken() != JsonToken.START_OBJECT) {
-        throw InvalidJsonException.body("Every event must be a JSON object.");
+        throw new ServiceException(ErrorCode.INVALID_REQUEST, "Every event must be a JSON object.");
       }
       while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
         String name = parser.currentName();
@@ -152,11 +152,12 @@ public final class EventLine implements LineParser {
         }
       }
       if (parser.nextToken() != null) {
-        throw InvalidJsonException.body("Unexpected content after the event's JSON object.");
+        throw new ServiceException(
+            ErrorCode.INVALID_REQUEST, "Unexpected content after the event's JSON object.");
       }
       return eventParser.build();
     } catch (JacksonException | IllegalStateException e) {
-      throw new InvalidJsonException(Json.parseError("line", e));
+      throw Json.parseError("line", e).exception();
     }
   }
 }

@@ -2,11 +2,11 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.Ascii;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
@@ -142,7 +142,7 @@ final class EventParser {
    * Reads the field whose name is the current token. Leaves the parser at the last token of its
    * value.
    */
-  void readField(String name) throws InvalidJsonException {
+  void readField(String name) {
     readContent(name);
     boolean hasNoHeaders =
         headers.isEmpty() && (name.equals("headers") || name.equals("header_list"));
@@ -151,7 +151,7 @@ final class EventParser {
     }
   }
 
-  private void readContent(String name) throws InvalidJsonException {
+  private void readContent(String name) {
     switch (name) {
       case "id" -> readId(name);
       case "schema_id" -> schemaId = readSchemaId(SCHEMA_ID, name);
@@ -199,24 +199,25 @@ final class EventParser {
         }
       }
       case "producer_id", "producer_uuid", "sequence" ->
-          throw InvalidJsonException.field(
-              name,
-              "\""
-                  + name
-                  + "\" must be set on the request, not on an event: there is one sequence per"
-                  + " request.");
+          throw ServiceError.invalid(
+                  name,
+                  "\""
+                      + name
+                      + "\" must be set on the request, not on an event: there is one sequence per"
+                      + " request.")
+              .exception();
       default -> throw knownFields.unknownField("", name);
     }
   }
 
-  private int readSchemaId(int fieldBit, String name) throws InvalidJsonException {
+  private int readSchemaId(int fieldBit, String name) {
     markSeen(fieldBit, name);
     return parser.nextToken() == JsonToken.VALUE_NULL
         ? Event.NO_SCHEMA
         : (int) readInteger(parser, name, 1, Integer.MAX_VALUE);
   }
 
-  private void readDelay(String name) throws InvalidJsonException {
+  private void readDelay(String name) {
     markSeen(DELAY, name);
     if (parser.nextToken() != JsonToken.VALUE_NULL) {
       markDelayed(name);
@@ -224,7 +225,7 @@ final class EventParser {
     }
   }
 
-  private void readDueTime(String name) throws InvalidJsonException {
+  private void readDueTime(String name) {
     markSeen(DUE_AT, name);
     if (readText(name) != null) {
       markDelayed(name);
@@ -232,45 +233,45 @@ final class EventParser {
     }
   }
 
-  private void readId(String name) throws InvalidJsonException {
+  private void readId(String name) {
     markSeen(ID, name);
     ByteBuffer bytes = readText(name);
     if (bytes != null && (!bytes.hasRemaining() || bytes.remaining() > Event.MAX_ID_BYTES)) {
-      throw InvalidJsonException.field(
-          name,
-          "\"id\" must be 1 to %d bytes long, not %d."
-              .formatted(Event.MAX_ID_BYTES, bytes.remaining()));
+      throw ServiceError.invalid(
+              name,
+              "\"id\" must be 1 to %d bytes long, not %d."
+                  .formatted(Event.MAX_ID_BYTES, bytes.remaining()))
+          .exception();
     }
     id = bytes == null ? null : parser.getString();
   }
 
   /** Reads a JSON string and returns its content as UTF-8, or null for a JSON {@code null}. */
-  private @Nullable ByteBuffer readText(String name) throws InvalidJsonException {
+  private @Nullable ByteBuffer readText(String name) {
     JsonToken token = parser.nextToken();
     if (token != JsonToken.VALUE_NULL && token != JsonToken.VALUE_STRING) {
-      throw InvalidJsonException.field(name, "\"" + name + "\" must be a string.");
+      throw ServiceError.invalid(name, "\"" + name + "\" must be a string.").exception();
     }
     return token == JsonToken.VALUE_NULL ? null : ByteBuffer.wrap(utf8(name));
   }
 
-  private void markSeen(int fieldBit, String name) throws InvalidJsonException {
+  private void markSeen(int fieldBit, String name) {
     if ((seenFields & fieldBit) != 0) {
-      throw InvalidJsonException.duplicateField(name);
+      throw KnownFields.duplicateField(name);
     }
     seenFields |= fieldBit;
   }
 
   /** Returns the one of two encodings of a field that is set, or null if neither is. */
   private static @Nullable ByteBuffer either(
-      @Nullable ByteBuffer earlier, @Nullable ByteBuffer later, String name)
-      throws InvalidJsonException {
+      @Nullable ByteBuffer earlier, @Nullable ByteBuffer later, String name) {
     if (earlier != null && later != null) {
       throw conflict(name);
     }
     return later == null ? earlier : later;
   }
 
-  private void setHeaders(List<Header> parsed, String name) throws InvalidJsonException {
+  private void setHeaders(List<Header> parsed, String name) {
     if (headers.isEmpty()) {
       headers = parsed;
     } else if (!parsed.isEmpty()) {
@@ -278,19 +279,20 @@ final class EventParser {
     }
   }
 
-  private void markDelayed(String name) throws InvalidJsonException {
+  private void markDelayed(String name) {
     if (isDelayed) {
       throw conflict(name);
     }
     isDelayed = true;
   }
 
-  private static InvalidJsonException conflict(String name) {
-    return InvalidJsonException.field(
-        name, "\"" + name + "\" cannot be combined with another encoding of the same field.");
+  private static ServiceException conflict(String name) {
+    return ServiceError.invalid(
+            name, "\"" + name + "\" cannot be combined with another encoding of the same field.")
+        .exception();
   }
 
-  private @Nullable ByteBuffer readKey(String name) throws InvalidJsonException {
+  private @Nullable ByteBuffer readKey(String name) {
     JsonToken token = parser.nextToken();
     if (token == JsonToken.VALUE_NULL) {
       return null;
@@ -311,23 +313,23 @@ final class EventParser {
   }
 
   /** Returns the UTF-8 bytes of the current string token. */
-  private byte[] utf8(String name) throws InvalidJsonException {
+  private byte[] utf8(String name) {
     return Utf8.encode(parser.getString(), name);
   }
 
-  private @Nullable ByteBuffer readBase64(String name) throws InvalidJsonException {
+  private @Nullable ByteBuffer readBase64(String name) {
     JsonToken token = parser.nextToken();
     return token == JsonToken.VALUE_NULL ? null : ByteBuffer.wrap(decodeBase64(token, name));
   }
 
-  private byte[] decodeBase64(JsonToken token, String name) throws InvalidJsonException {
+  private byte[] decodeBase64(JsonToken token, String name) {
     if (token != JsonToken.VALUE_STRING) {
-      throw InvalidJsonException.field(name, "\"" + name + "\" must be a base64 string.");
+      throw ServiceError.invalid(name, "\"" + name + "\" must be a base64 string.").exception();
     }
     try {
       return Base64.getDecoder().decode(parser.getString());
     } catch (IllegalArgumentException e) {
-      throw InvalidJsonException.field(name, "\"" + name + "\" is not valid base64.");
+      throw ServiceError.invalid(name, "\"" + name + "\" is not valid base64.").exception();
     }
   }
 
@@ -352,50 +354,54 @@ final class EventParser {
     return slice(from, to);
   }
 
-  private void readHeaders(String name) throws InvalidJsonException {
+  private void readHeaders(String name) {
     JsonToken token = parser.nextToken();
     if (token == JsonToken.VALUE_NULL) {
       return;
     }
     if (token != JsonToken.START_OBJECT) {
-      throw InvalidJsonException.field(name, "\"headers\" must be an object with string values.");
+      throw ServiceError.invalid(name, "\"headers\" must be an object with string values.")
+          .exception();
     }
     List<Header> parsed = new ArrayList<>();
     Set<String> names = new HashSet<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String headerName = Json.originalName(parser, body, tokenStartBytes());
       if (!names.add(headerName)) {
-        throw InvalidJsonException.field(
-            name, "Duplicate header name. Use \"header_list\" for repeated headers.");
+        throw ServiceError.invalid(
+                name, "Duplicate header name. Use \"header_list\" for repeated headers.")
+            .exception();
       }
       if (parser.nextToken() != JsonToken.VALUE_STRING) {
-        throw InvalidJsonException.field(
-            name, "Every header value must be a string. Use \"header_list\" for binary headers.");
+        throw ServiceError.invalid(
+                name,
+                "Every header value must be a string. Use \"header_list\" for binary headers.")
+            .exception();
       }
       addHeader(parsed, new Header(validateHeaderName(headerName, name), utf8(name)), name);
     }
     setHeaders(parsed, name);
   }
 
-  private void readHeaderList(String name) throws InvalidJsonException {
+  private void readHeaderList(String name) {
     JsonToken token = parser.nextToken();
     if (token == JsonToken.VALUE_NULL) {
       return;
     }
     if (token != JsonToken.START_ARRAY) {
-      throw InvalidJsonException.field(name, "\"header_list\" must be a list of objects.");
+      throw ServiceError.invalid(name, "\"header_list\" must be a list of objects.").exception();
     }
     List<Header> parsed = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (parser.currentToken() != JsonToken.START_OBJECT) {
-        throw InvalidJsonException.field(name, "\"header_list\" must be a list of objects.");
+        throw ServiceError.invalid(name, "\"header_list\" must be a list of objects.").exception();
       }
       addHeader(parsed, readHeader(name), name);
     }
     setHeaders(parsed, name);
   }
 
-  private Header readHeader(String name) throws InvalidJsonException {
+  private Header readHeader(String name) {
     String headerName = null;
     byte[] content = null;
     String contentField = null;
@@ -405,16 +411,18 @@ final class EventParser {
       switch (field) {
         case "name" -> {
           if (token != JsonToken.VALUE_STRING || headerName != null) {
-            throw InvalidJsonException.field(
-                name, "A header must have exactly one \"name\", which must be a string.");
+            throw ServiceError.invalid(
+                    name, "A header must have exactly one \"name\", which must be a string.")
+                .exception();
           }
           headerName = validateHeaderName(parser.getString(), name);
         }
         case "value", "value_base64" -> {
           boolean isSet = token != JsonToken.VALUE_NULL;
           if (field.equals(contentField) || (isSet && content != null)) {
-            throw InvalidJsonException.field(
-                name, "A header must have exactly one \"value\" or \"value_base64\".");
+            throw ServiceError.invalid(
+                    name, "A header must have exactly one \"value\" or \"value_base64\".")
+                .exception();
           }
           contentField = field;
           if (isSet) {
@@ -422,53 +430,53 @@ final class EventParser {
           }
         }
         default ->
-            throw InvalidJsonException.field(
-                name,
-                "Unknown field \""
-                    + ServiceError.abbreviate(field)
-                    + "\" in a header of \"header_list\".");
+            throw ServiceError.invalid(
+                    name,
+                    "Unknown field \""
+                        + ServiceError.abbreviate(field)
+                        + "\" in a header of \"header_list\".")
+                .exception();
       }
     }
     if (headerName == null || contentField == null) {
-      throw InvalidJsonException.field(
-          name, "A header needs a \"name\" and a \"value\" or \"value_base64\".");
+      throw ServiceError.invalid(
+              name, "A header needs a \"name\" and a \"value\" or \"value_base64\".")
+          .exception();
     }
     return new Header(headerName, content);
   }
 
-  private byte[] headerContent(JsonToken token, String field, String name)
-      throws InvalidJsonException {
+  private byte[] headerContent(JsonToken token, String field, String name) {
     if (field.equals("value_base64")) {
       return decodeBase64(token, name);
     }
     if (token != JsonToken.VALUE_STRING) {
-      throw InvalidJsonException.field(name, "A header's \"value\" must be a string.");
+      throw ServiceError.invalid(name, "A header's \"value\" must be a string.").exception();
     }
     return utf8(name);
   }
 
-  private static String validateHeaderName(String headerName, String field)
-      throws InvalidJsonException {
+  private static String validateHeaderName(String headerName, String field) {
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(headerName)) {
-      throw InvalidJsonException.field(field, "A header name contains an unpaired surrogate.");
+      throw ServiceError.invalid(field, "A header name contains an unpaired surrogate.")
+          .exception();
     }
     return headerName;
   }
 
-  private void addHeader(List<Header> parsed, Header header, String name)
-      throws InvalidJsonException {
+  private void addHeader(List<Header> parsed, Header header, String name) {
     if (++totalHeaders > MAX_HEADERS_PER_BODY) {
-      throw InvalidJsonException.field(
-          name, "A request body may contain at most " + MAX_HEADERS_PER_BODY + " headers.");
+      throw ServiceError.invalid(
+              name, "A request body may contain at most " + MAX_HEADERS_PER_BODY + " headers.")
+          .exception();
     }
     parsed.add(header);
   }
 
   /** Returns the current token as an integer from {@code min} to {@code max}, inclusive. */
-  static long readInteger(JsonParser parser, String name, long min, long max)
-      throws InvalidJsonException {
+  static long readInteger(JsonParser parser, String name, long min, long max) {
     if (parser.currentToken() != JsonToken.VALUE_NUMBER_INT) {
-      throw InvalidJsonException.field(name, "\"" + name + "\" must be an integer.");
+      throw ServiceError.invalid(name, "\"" + name + "\" must be an integer.").exception();
     }
     if (parser.getStringLength() <= MAX_DIGITS) {
       long number = parser.getLongValue();
@@ -476,11 +484,12 @@ final class EventParser {
         return number;
       }
     }
-    throw InvalidJsonException.field(
-        name,
-        max == Long.MAX_VALUE
-            ? "\"" + name + "\" is out of range."
-            : "\"" + name + "\" must be from " + min + " to " + max + ".");
+    throw ServiceError.invalid(
+            name,
+            max == Long.MAX_VALUE
+                ? "\"" + name + "\" is out of range."
+                : "\"" + name + "\" must be from " + min + " to " + max + ".")
+        .exception();
   }
 
   private int tokenStartBytes() {

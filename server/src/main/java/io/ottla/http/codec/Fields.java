@@ -4,12 +4,13 @@ import static java.util.stream.Collectors.joining;
 
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.Filter;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.json.JsonTree;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.ByteBuffer;
@@ -33,9 +34,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The fields of a request, merged from its query string and its JSON body. Each field must be known
- * and occur only once. The accessors throw {@link InvalidJsonException} if a value has the wrong
- * type or is out of range. A JSON {@code null} is treated as absent. Query parameters are converted
- * to the requested type. Immutable.
+ * and occur only once. The accessors throw {@link ServiceException} if a value has the wrong type
+ * or is out of range. A JSON {@code null} is treated as absent. Query parameters are converted to
+ * the requested type. Immutable.
  */
 public final class Fields {
   /**
@@ -72,16 +73,15 @@ public final class Fields {
    *
    * @param knownFields the allowed field names
    * @param memory is charged for the parsed body
-   * @throws InvalidJsonException if the body is malformed, a field is unknown or duplicated, or
-   *     memory is lacking
+   * @throws ServiceException if the body is malformed, a field is unknown or duplicated, or memory
+   *     is lacking
    */
   public static Fields read(
       Map<String, String> query,
       byte[] body,
       int lengthBytes,
       KnownFields knownFields,
-      MemoryReservation memory)
-      throws InvalidJsonException {
+      MemoryReservation memory) {
     Map<String, @Nullable Object> values = new LinkedHashMap<>();
     for (Map.Entry<String, String> parameter : query.entrySet()) {
       values.put(parameter.getKey(), new QueryText(parameter.getValue()));
@@ -102,10 +102,9 @@ public final class Fields {
    * Returns fields whose strings are converted to the requested type, like query parameters.
    *
    * @param members strings, and lists and maps of strings
-   * @throws InvalidJsonException if a field is unknown
+   * @throws ServiceException if a field is unknown
    */
-  public static Fields ofUntyped(Map<String, ?> members, KnownFields knownFields)
-      throws InvalidJsonException {
+  public static Fields ofUntyped(Map<String, ?> members, KnownFields knownFields) {
     Map<String, @Nullable Object> values = new LinkedHashMap<>();
     members.forEach(
         (name, value) ->
@@ -113,7 +112,7 @@ public final class Fields {
     return new Fields(values, "").validate(knownFields);
   }
 
-  private Fields validate(KnownFields knownFields) throws InvalidJsonException {
+  private Fields validate(KnownFields knownFields) {
     for (String name : values.keySet()) {
       if (!knownFields.contains(name)) {
         throw knownFields.unknownField(path, name);
@@ -141,7 +140,7 @@ public final class Fields {
    * Rejects an explicit {@code null} in the fields that select what a request changes. Treating it
    * as absent would select more than the client intended.
    */
-  public void rejectNull(String... selectors) throws InvalidJsonException {
+  public void rejectNull(String... selectors) {
     for (String name : selectors) {
       if (isNull(name)) {
         throw invalid(name, "must not be null");
@@ -160,7 +159,7 @@ public final class Fields {
   }
 
   /** Returns a required string field. */
-  public String requiredText(String name) throws InvalidJsonException {
+  public String requiredText(String name) {
     Optional<String> text = text(name);
     if (text.isEmpty()) {
       throw missing(name);
@@ -169,7 +168,7 @@ public final class Fields {
   }
 
   /** Returns a string field, or empty if it is absent. */
-  public Optional<String> text(String name) throws InvalidJsonException {
+  public Optional<String> text(String name) {
     return switch (values.get(name)) {
       case null -> Optional.empty();
       case String text -> Optional.of(text);
@@ -181,7 +180,7 @@ public final class Fields {
   /**
    * Returns an integer field from {@code min} to {@code max} inclusive, or empty if it is absent.
    */
-  public OptionalInt integer(String name, int min, int max) throws InvalidJsonException {
+  public OptionalInt integer(String name, int min, int max) {
     OptionalLong number = longInteger(name, min, max);
     return number.isEmpty()
         ? OptionalInt.empty()
@@ -191,7 +190,7 @@ public final class Fields {
   /**
    * Returns an integer field from {@code min} to {@code max} inclusive, or empty if it is absent.
    */
-  public OptionalLong longInteger(String name, long min, long max) throws InvalidJsonException {
+  public OptionalLong longInteger(String name, long min, long max) {
     String digits =
         switch (values.get(name)) {
           case null -> null;
@@ -214,7 +213,7 @@ public final class Fields {
   }
 
   /** Returns the {@code id} field that selects a published event, or empty if it is absent. */
-  public Optional<String> eventId() throws InvalidJsonException {
+  public Optional<String> eventId() {
     if (hasText("id", "")) {
       throw invalid("id", "must not be empty");
     }
@@ -225,7 +224,7 @@ public final class Fields {
    * Returns the stored bytes of the key that {@code key} or {@code key_base64} names, or empty if
    * both are absent.
    */
-  public Optional<ByteBuffer> key() throws InvalidJsonException {
+  public Optional<ByteBuffer> key() {
     if (!has("key_base64")) {
       return has("key")
           ? Optional.of(ByteBuffer.wrap(Utf8.encode(requiredText("key"), "key")))
@@ -242,12 +241,12 @@ public final class Fields {
   }
 
   /** Returns whether {@code key} is text that no schema can have encoded; see {@link TextKeys}. */
-  public boolean hasPlainTextKey() throws InvalidJsonException {
+  public boolean hasPlainTextKey() {
     return text("key").filter(TextKeys::isPlain).isPresent();
   }
 
   /** Returns the {@code partition} field, or empty if it is absent. */
-  public OptionalInt partition() throws InvalidJsonException {
+  public OptionalInt partition() {
     return integer("partition", 0, MAX_PARTITION);
   }
 
@@ -258,18 +257,18 @@ public final class Fields {
   }
 
   /** Compiles the {@code filter} field. The value is empty if the field is absent. */
-  public ServiceResult<Optional<Filter>> filter() throws InvalidJsonException {
+  public ServiceResult<Optional<Filter>> filter() {
     return Filter.compileIfPresent(text("filter"));
   }
 
   /** Returns the {@code wait_ms} field, capped at 55 seconds, or zero if it is absent. */
-  public Duration maxWait() throws InvalidJsonException {
+  public Duration maxWait() {
     return Duration.ofMillis(
         Math.min(integer("wait_ms", 0, MAX_WAIT_MS).orElse(0), MAX_EFFECTIVE_WAIT_MS));
   }
 
   /** Returns a finite numeric field, or empty if it is absent. */
-  public OptionalDouble number(String name) throws InvalidJsonException {
+  public OptionalDouble number(String name) {
     String text =
         switch (values.get(name)) {
           case null -> null;
@@ -288,7 +287,7 @@ public final class Fields {
   }
 
   /** Returns a boolean field, or empty if it is absent. */
-  public Optional<Boolean> bool(String name) throws InvalidJsonException {
+  public Optional<Boolean> bool(String name) {
     return switch (values.get(name)) {
       case null -> Optional.empty();
       case Boolean value -> Optional.of(value);
@@ -299,8 +298,7 @@ public final class Fields {
   }
 
   /** Returns the constant that a string names, or empty if the field is absent. */
-  public <T> Optional<T> oneOf(String name, T[] allowed, Function<T, String> toText)
-      throws InvalidJsonException {
+  public <T> Optional<T> oneOf(String name, T[] allowed, Function<T, String> toText) {
     Optional<String> value = text(name);
     if (value.isEmpty()) {
       return Optional.empty();
@@ -318,7 +316,7 @@ public final class Fields {
    * Returns a start position, or empty if it is absent. Accepts {@code earliest}, {@code latest},
    * milliseconds since the epoch, or an ISO 8601 date or time.
    */
-  public Optional<StartFrom> startFrom(String name) throws InvalidJsonException {
+  public Optional<StartFrom> startFrom(String name) {
     return switch (values.get(name)) {
       case null -> Optional.empty();
       case JsonTree.NumberLiteral(String text, boolean isInteger) when isInteger ->
@@ -333,16 +331,17 @@ public final class Fields {
    * Parses the ISO 8601 date or time of a field into milliseconds since the epoch. An earlier time
    * than the epoch becomes 0.
    */
-  public static long parseTimeMs(String name, String text) throws InvalidJsonException {
+  public static long parseTimeMs(String name, String text) {
     Optional<Instant> time = IsoTime.parse(text);
     if (time.isEmpty()) {
-      throw InvalidJsonException.field(
-          name, "\"" + name + "\" must be a time with a zone, such as 2026-01-31T12:00:00Z.");
+      throw ServiceError.invalid(
+              name, "\"" + name + "\" must be a time with a zone, such as 2026-01-31T12:00:00Z.")
+          .exception();
     }
     return Math.max(0, time.get().toEpochMilli());
   }
 
-  private StartFrom parseStart(String name, String text) throws InvalidJsonException {
+  private StartFrom parseStart(String name, String text) {
     if (text.equals("earliest")) {
       return new StartFrom.Earliest();
     }
@@ -359,7 +358,7 @@ public final class Fields {
     return new StartFrom.At(instant.get().toEpochMilli());
   }
 
-  private InvalidJsonException invalidStart(String name) {
+  private ServiceException invalidStart(String name) {
     return invalid(
         name,
         "must be earliest, latest, milliseconds since the epoch, a date such as 2026-01-31, or a"
@@ -367,12 +366,12 @@ public final class Fields {
   }
 
   /** Returns a field that is either a string or a list of strings; empty if it is absent. */
-  public List<String> oneOrMoreTexts(String name) throws InvalidJsonException {
+  public List<String> oneOrMoreTexts(String name) {
     return values.get(name) instanceof List ? texts(name) : text(name).stream().toList();
   }
 
   /** Returns a list of strings; empty if the field is absent. */
-  public List<String> texts(String name) throws InvalidJsonException {
+  public List<String> texts(String name) {
     Object value = values.get(name);
     if (value == null) {
       return List.of();
@@ -391,7 +390,7 @@ public final class Fields {
   }
 
   /** Returns a list of positive integers of up to nine digits; empty if the field is absent. */
-  public List<Integer> ids(String name) throws InvalidJsonException {
+  public List<Integer> ids(String name) {
     Object value = values.get(name);
     if (value == null) {
       return List.of();
@@ -414,12 +413,12 @@ public final class Fields {
    * Returns a list of objects, each validated against {@code knownFields}; empty if the field is
    * absent.
    */
-  public List<Fields> objects(String name, Set<String> knownFields) throws InvalidJsonException {
+  public List<Fields> objects(String name, Set<String> knownFields) {
     return objects(name, KnownFields.of(knownFields));
   }
 
   /** Like {@link #objects(String, Set)}, with hints for unknown fields. */
-  public List<Fields> objects(String name, KnownFields knownFields) throws InvalidJsonException {
+  public List<Fields> objects(String name, KnownFields knownFields) {
     Object value = values.get(name);
     if (value == null) {
       return List.of();
@@ -445,7 +444,7 @@ public final class Fields {
    * Returns the members of an object whose values are strings, numbers or booleans, each as text. A
    * null member has an empty value. The map is empty if the field is absent.
    */
-  public Map<String, Optional<String>> scalars(String name) throws InvalidJsonException {
+  public Map<String, Optional<String>> scalars(String name) {
     if (!(values.getOrDefault(name, Map.of()) instanceof Map<?, ?> members)) {
       throw invalid(name, "must be an object");
     }
@@ -466,8 +465,8 @@ public final class Fields {
   }
 
   /** Returns the exception for a required field that is missing. */
-  public InvalidJsonException missing(String name) {
-    return InvalidJsonException.field(path + name, "\"" + path + name + "\" is required.");
+  public ServiceException missing(String name) {
+    return ServiceError.invalid(path + name, "\"" + path + name + "\" is required.").exception();
   }
 
   /**
@@ -475,8 +474,8 @@ public final class Fields {
    *
    * @param rule the message after the field name, such as {@code must be a string}
    */
-  public InvalidJsonException invalid(String name, String rule) {
-    return InvalidJsonException.field(path + name, "\"" + path + name + "\" " + rule + ".");
+  public ServiceException invalid(String name, String rule) {
+    return ServiceError.invalid(path + name, "\"" + path + name + "\" " + rule + ".").exception();
   }
 
   private static boolean isInteger(String text) {

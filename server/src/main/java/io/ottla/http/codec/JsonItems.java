@@ -1,11 +1,11 @@
 package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonScanner;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,16 +32,16 @@ public final class JsonItems {
    * without copying them.
    *
    * @param parser converts an element to an event
-   * @throws InvalidJsonException if the body is invalid; includes {@code index} if one element
-   *     caused the error
+   * @throws ServiceException if the body is invalid; includes {@code index} if one element caused
+   *     the error
    */
   public static List<NumberedEvent> read(
-      byte[] body, int lengthBytes, LineParser parser, InvalidItems invalid)
-      throws InvalidJsonException {
+      byte[] body, int lengthBytes, LineParser parser, InvalidItems invalid) {
     int from = LineParser.trimStart(body, 0, lengthBytes, true);
     int to = LineParser.trimEnd(body, from, lengthBytes);
     if (from == to) {
-      throw InvalidJsonException.body("The body must be a JSON array, but is empty.");
+      throw new ServiceException(
+          ErrorCode.INVALID_REQUEST, "The body must be a JSON array, but is empty.");
     }
     List<NumberedEvent> events = new ArrayList<>();
     if (body[from] != '[') {
@@ -74,24 +74,22 @@ public final class JsonItems {
       InvalidItems invalid,
       byte[] body,
       int from,
-      int to)
-      throws InvalidJsonException {
+      int to) {
     if (index == ProduceBody.MAX_EVENTS) {
-      throw new InvalidJsonException(
-          ServiceError.of(
-              ErrorCode.BATCH_TOO_LARGE,
-              "A JSON body may contain at most "
-                  + ProduceBody.MAX_EVENTS
-                  + " events. Use NDJSON to send more."));
+      throw new ServiceException(
+          ErrorCode.BATCH_TOO_LARGE,
+          "A JSON body may contain at most "
+              + ProduceBody.MAX_EVENTS
+              + " events. Use NDJSON to send more.");
     }
     try {
       Event event = parser.parse(body, from, to);
       if (event != null) {
         events.add(new NumberedEvent(index, event));
       }
-    } catch (InvalidJsonException e) {
+    } catch (ServiceException e) {
       if (!invalid.trySkip(index, e.error())) {
-        throw new InvalidJsonException(e.error().atIndex(index));
+        throw e.error().atIndex(index).exception();
       }
     }
   }

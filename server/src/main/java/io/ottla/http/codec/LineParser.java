@@ -1,7 +1,6 @@
 package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -22,7 +21,7 @@ public interface LineParser {
    * @param to the position after the last non-whitespace byte
    * @return the event, or null if the line is valid but contains none
    */
-  @Nullable Event parse(byte[] bytes, int from, int to) throws InvalidJsonException;
+  @Nullable Event parse(byte[] bytes, int from, int to);
 
   /** Returns a parser that passes each event through a function, which may replace or reject it. */
   default LineParser validatedBy(Function<Event, ServiceResult<Event>> function) {
@@ -33,8 +32,7 @@ public interface LineParser {
       }
       return switch (function.apply(parsed)) {
         case ServiceResult.Ok<Event>(Event event) -> event;
-        case ServiceResult.Rejected<Event>(ServiceError error) ->
-            throw new InvalidJsonException(error);
+        case ServiceResult.Rejected<Event>(ServiceError error) -> throw error.exception();
       };
     };
   }

@@ -2,7 +2,6 @@ package io.ottla.http.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import java.util.Base64;
@@ -25,12 +24,12 @@ public record Paging(String list) {
   }
 
   /** Returns the {@code limit} field, or its default. */
-  public static int parseLimit(Fields fields) throws InvalidJsonException {
+  public static int parseLimit(Fields fields) {
     return fields.integer("limit", 1, MAX_LIMIT).orElse(DEFAULT_LIMIT);
   }
 
   /** Returns the page that a request asks for. */
-  public PageRequest parse(Fields fields) throws InvalidJsonException {
+  public PageRequest parse(Fields fields) {
     return new PageRequest(parseLimit(fields), parseCursor(fields, Optional::of));
   }
 
@@ -39,8 +38,7 @@ public record Paging(String list) {
    *
    * @param parseKey converts the key of a page, or returns empty if it is invalid
    */
-  public <T> Optional<T> parseCursor(Fields fields, Function<String, Optional<T>> parseKey)
-      throws InvalidJsonException {
+  public <T> Optional<T> parseCursor(Fields fields, Function<String, Optional<T>> parseKey) {
     Optional<String> cursor = fields.text("cursor");
     Optional<T> position = cursor.flatMap(this::decode).flatMap(parseKey);
     if (cursor.isPresent() && position.isEmpty()) {

@@ -1,12 +1,12 @@
 package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -94,78 +94,78 @@ public final class ProduceBody {
    * Parses {@code body[0, lengthBytes)}. The returned events reference the array, so it must not be
    * modified while they are in use.
    *
-   * @throws InvalidJsonException if the body is invalid or conflicts with {@code params}
+   * @throws ServiceException if the body is invalid or conflicts with {@code params}
    */
-  public static Parsed read(byte[] body, int lengthBytes, RequestParams params)
-      throws InvalidJsonException {
+  public static Parsed read(byte[] body, int lengthBytes, RequestParams params) {
     return new ProduceBody(body, lengthBytes, params).read();
   }
 
   /** Throws {@code BATCH_TOO_LARGE} if not even an idle server could reserve the given memory. */
-  public static void requireCapacity(MemoryReservation memory, long bytes)
-      throws InvalidJsonException {
+  public static void requireCapacity(MemoryReservation memory, long bytes) {
     if (memory.wouldExceedCapacity(bytes)) {
-      throw new InvalidJsonException(
-          ServiceError.of(
-                  ErrorCode.BATCH_TOO_LARGE,
-                  "The events exceed the server's memory for requests. Send fewer, or use NDJSON.")
-              .notAppended());
+      throw ServiceError.of(
+              ErrorCode.BATCH_TOO_LARGE,
+              "The events exceed the server's memory for requests. Send fewer, or use NDJSON.")
+          .notAppended()
+          .exception();
     }
   }
 
   /**
    * Returns the additional heap memory, in bytes, for the ids of the given number of events.
    *
-   * @throws InvalidJsonException if the number exceeds the limit for events with ids
+   * @throws ServiceException if the number exceeds the limit for events with ids
    */
-  public static long idHeapBytes(long eventCount) throws InvalidJsonException {
+  public static long idHeapBytes(long eventCount) {
     if (eventCount > MAX_EVENTS_WITH_IDS) {
-      throw new InvalidJsonException(
-          ServiceError.of(
-              ErrorCode.BATCH_TOO_LARGE,
-              "A JSON body may contain at most "
-                  + MAX_EVENTS_WITH_IDS
-                  + " events with ids. Use application/x-ndjson to send more."));
+      throw new ServiceException(
+          ErrorCode.BATCH_TOO_LARGE,
+          "A JSON body may contain at most "
+              + MAX_EVENTS_WITH_IDS
+              + " events with ids. Use application/x-ndjson to send more.");
     }
     return eventCount * Event.ID_HEAP_BYTES;
   }
 
-  private Parsed read() throws InvalidJsonException {
+  private Parsed read() {
     if (!Utf8.isValid(body, fromBytes, toBytes)) {
-      throw InvalidJsonException.body("The body is not valid UTF-8.");
+      throw new ServiceException(ErrorCode.INVALID_REQUEST, "The body is not valid UTF-8.");
     }
     ProduceFields scanned = ProduceScanner.read(body, fromBytes, toBytes);
     return buildRequest(scanned != null ? scanned : ProduceParser.read(body, fromBytes, toBytes));
   }
 
-  private static int checkTimeout(int timeoutMs) throws InvalidJsonException {
+  private static int checkTimeout(int timeoutMs) {
     if (timeoutMs < 1 || timeoutMs > MAX_TIMEOUT_MS) {
-      throw InvalidJsonException.field(
-          "timeout_ms", "\"timeout_ms\" must be between 1 and " + MAX_TIMEOUT_MS + ".");
+      throw ServiceError.invalid(
+              "timeout_ms", "\"timeout_ms\" must be between 1 and " + MAX_TIMEOUT_MS + ".")
+          .exception();
     }
     return timeoutMs;
   }
 
-  private Parsed buildRequest(ProduceFields fields) throws InvalidJsonException {
+  private Parsed buildRequest(ProduceFields fields) {
     String topic = merge("topic", fields.topic, params.topic());
     String results = merge(RESULTS, fields.results, params.results());
     String cluster = merge("cluster", fields.cluster, params.cluster());
     Duration timeout = timeout(fields);
     if (topic == null) {
-      throw InvalidJsonException.field("topic", "\"topic\" is required.");
+      throw ServiceError.invalid("topic", "\"topic\" is required.").exception();
     }
     List<Event> events = fields.events;
     if (events != null) {
       if (fields.fieldBesideEvents != null) {
-        throw InvalidJsonException.field(
-            fields.fieldBesideEvents,
-            "\""
-                + fields.fieldBesideEvents
-                + "\" is not allowed at the top level together with \"events\". Set it on each"
-                + " event.");
+        throw ServiceError.invalid(
+                fields.fieldBesideEvents,
+                "\""
+                    + fields.fieldBesideEvents
+                    + "\" is not allowed at the top level together with \"events\". Set it on each"
+                    + " event.")
+            .exception();
       }
       if (events.isEmpty()) {
-        throw InvalidJsonException.field(EVENTS, "\"events\" must contain at least one event.");
+        throw ServiceError.invalid(EVENTS, "\"events\" must contain at least one event.")
+            .exception();
       }
     }
     ProducerParams bodyParams =
@@ -183,7 +183,7 @@ public final class ProduceBody {
     return new Parsed(request, parseResultFormat(events != null, results));
   }
 
-  private Duration timeout(ProduceFields fields) throws InvalidJsonException {
+  private Duration timeout(ProduceFields fields) {
     boolean inBody = fields.timeoutMs != ProduceFields.UNSET;
     if (inBody && params.timeoutMs().isPresent()) {
       throw duplicateField("timeout_ms");
@@ -198,33 +198,33 @@ public final class ProduceBody {
     return number == ProduceFields.UNSET ? OptionalLong.empty() : OptionalLong.of(number);
   }
 
-  private static ResultFormat parseResultFormat(boolean isBatch, @Nullable String results)
-      throws InvalidJsonException {
+  private static ResultFormat parseResultFormat(boolean isBatch, @Nullable String results) {
     if (!isBatch && results != null) {
-      throw InvalidJsonException.field(RESULTS, "\"results\" requires a batch in \"events\".");
+      throw ServiceError.invalid(RESULTS, "\"results\" requires a batch in \"events\".")
+          .exception();
     }
     return switch (results) {
       case null -> isBatch ? ResultFormat.EVENTS : ResultFormat.SINGLE;
       case "events" -> ResultFormat.EVENTS;
       case "partitions" -> ResultFormat.PARTITIONS;
       default ->
-          throw InvalidJsonException.field(
-              RESULTS, "\"results\" must be \"events\" or \"partitions\".");
+          throw ServiceError.invalid(RESULTS, "\"results\" must be \"events\" or \"partitions\".")
+              .exception();
     };
   }
 
   private static @Nullable String merge(
-      String name, @Nullable String bodyValue, Optional<String> queryValue)
-      throws InvalidJsonException {
+      String name, @Nullable String bodyValue, Optional<String> queryValue) {
     if (bodyValue != null && queryValue.isPresent()) {
       throw duplicateField(name);
     }
     return bodyValue != null ? bodyValue : queryValue.orElse(null);
   }
 
-  static InvalidJsonException duplicateField(String name) {
-    return InvalidJsonException.field(
-        name, "\"" + name + "\" is given both in the query and in the body.");
+  static ServiceException duplicateField(String name) {
+    return ServiceError.invalid(
+            name, "\"" + name + "\" is given both in the query and in the body.")
+        .exception();
   }
 
   /**

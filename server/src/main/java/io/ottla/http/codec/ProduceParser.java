@@ -1,11 +1,11 @@
 package io.ottla.http.codec;
 
 import io.ottla.http.codec.ProduceBody.ProduceFields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Set;
@@ -59,18 +59,18 @@ final class ProduceParser {
   }
 
   /** Parses {@code body[fromBytes, toBytes)}, which must be valid UTF-8. */
-  static ProduceFields read(byte[] body, int fromBytes, int toBytes) throws InvalidJsonException {
+  static ProduceFields read(byte[] body, int fromBytes, int toBytes) {
     ProduceParser parser = new ProduceParser(body, fromBytes, toBytes);
     try {
       return parser.read();
     } catch (JacksonException | IllegalStateException e) {
-      throw parser.withEventIndex(new InvalidJsonException(Json.parseError(e)));
-    } catch (InvalidJsonException e) {
+      throw parser.withEventIndex(Json.parseError(e).exception());
+    } catch (ServiceException e) {
       throw parser.withEventIndex(e);
     }
   }
 
-  private ProduceFields read() throws InvalidJsonException {
+  private ProduceFields read() {
     try (JsonParser parser = Json.parser(body, fromBytes, toBytes)) {
       EventParser topLevelEvent = new EventParser(FIELDS, parser, body, fromBytes, toBytes);
       readDocument(parser, topLevelEvent);
@@ -84,21 +84,21 @@ final class ProduceParser {
     }
   }
 
-  private void readDocument(JsonParser parser, EventParser topLevelEvent)
-      throws InvalidJsonException {
+  private void readDocument(JsonParser parser, EventParser topLevelEvent) {
     JsonToken firstToken = parser.nextToken();
     if (firstToken == null) {
-      throw InvalidJsonException.field(
-          "topic",
-          "The body is empty. Send a JSON object, such as {\"topic\":\"orders\",\"value\":1}.");
+      throw ServiceError.invalid(
+              "topic",
+              "The body is empty. Send a JSON object, such as {\"topic\":\"orders\",\"value\":1}.")
+          .exception();
     }
     if (firstToken != JsonToken.START_OBJECT) {
-      throw InvalidJsonException.body("The body must be a JSON object.");
+      throw new ServiceException(ErrorCode.INVALID_REQUEST, "The body must be a JSON object.");
     }
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       if (!seenNames.add(name)) {
-        throw InvalidJsonException.duplicateField(name);
+        throw KnownFields.duplicateField(name);
       }
       switch (name) {
         case "topic" -> fields.topic = readString(parser, name);
@@ -114,33 +114,34 @@ final class ProduceParser {
       }
     }
     if (parser.nextToken() != null) {
-      throw InvalidJsonException.body(
+      throw new ServiceException(
+          ErrorCode.INVALID_REQUEST,
           "Unexpected content after the JSON object. To send one object per line, use"
               + " Content-Type: application/x-ndjson.");
     }
   }
 
-  private void readEvents(JsonParser parser) throws InvalidJsonException {
+  private void readEvents(JsonParser parser) {
     fields.events = new ArrayList<>();
     // Some languages encode an empty list as null.
     if (parser.nextToken() == JsonToken.VALUE_NULL) {
       return;
     }
     if (parser.currentToken() != JsonToken.START_ARRAY) {
-      throw InvalidJsonException.field(EVENTS, "\"events\" must be a list of objects.");
+      throw ServiceError.invalid(EVENTS, "\"events\" must be a list of objects.").exception();
     }
     EventParser eventParser = new EventParser(EventParser.FIELDS, parser, body, fromBytes, toBytes);
     for (eventIndex = 0; parser.nextToken() != JsonToken.END_ARRAY; eventIndex++) {
       if (eventIndex == ProduceBody.MAX_EVENTS) {
         eventIndex = NO_INDEX;
-        throw new InvalidJsonException(
-            ServiceError.of(
-                    ErrorCode.BATCH_TOO_LARGE,
-                    "A JSON body may contain at most " + ProduceBody.MAX_EVENTS + " events.")
-                .inField(EVENTS));
+        throw ServiceError.of(
+                ErrorCode.BATCH_TOO_LARGE,
+                "A JSON body may contain at most " + ProduceBody.MAX_EVENTS + " events.")
+            .inField(EVENTS)
+            .exception();
       }
       if (parser.currentToken() != JsonToken.START_OBJECT) {
-        throw InvalidJsonException.field(EVENTS, "Every event must be a JSON object.");
+        throw ServiceError.invalid(EVENTS, "Every event must be a JSON object.").exception();
       }
       eventParser.reset();
       while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
@@ -154,23 +155,21 @@ final class ProduceParser {
   /**
    * Reads an integer within the inclusive bounds. JSON {@code null} is treated as an absent field.
    */
-  private static long readLong(JsonParser parser, String name, long min, long max)
-      throws InvalidJsonException {
+  private static long readLong(JsonParser parser, String name, long min, long max) {
     return parser.nextToken() == JsonToken.VALUE_NULL
         ? ProduceFields.UNSET
         : EventParser.readInteger(parser, name, min, max);
   }
 
-  private static @Nullable String readString(JsonParser parser, String name)
-      throws InvalidJsonException {
+  private static @Nullable String readString(JsonParser parser, String name) {
     JsonToken token = parser.nextToken();
     if (token != JsonToken.VALUE_NULL && token != JsonToken.VALUE_STRING) {
-      throw InvalidJsonException.field(name, "\"" + name + "\" must be a string.");
+      throw ServiceError.invalid(name, "\"" + name + "\" must be a string.").exception();
     }
     return token == JsonToken.VALUE_NULL ? null : parser.getString();
   }
 
-  private InvalidJsonException withEventIndex(InvalidJsonException e) {
-    return eventIndex == NO_INDEX ? e : new InvalidJsonException(e.error().atIndex(eventIndex));
+  private ServiceException withEventIndex(ServiceException e) {
+    return eventIndex == NO_INDEX ? e : e.error().atIndex(eventIndex).exception();
   }
 }

@@ -1,6 +1,7 @@
 package io.ottla.http.codec;
 
-import io.ottla.http.json.InvalidJsonException;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProducerSequence;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -24,7 +25,7 @@ public record ProducerParams(OptionalLong id, Optional<String> uuid, OptionalLon
       Pattern.compile("(?i)[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}");
 
   /** Reads the optional fields {@code producer_id}, {@code producer_uuid} and {@code sequence}. */
-  public static ProducerParams ofFields(Fields fields) throws InvalidJsonException {
+  public static ProducerParams ofFields(Fields fields) {
     return new ProducerParams(
         fields.longInteger("producer_id", 1, Long.MAX_VALUE),
         fields.text("producer_uuid"),
@@ -32,8 +33,7 @@ public record ProducerParams(OptionalLong id, Optional<String> uuid, OptionalLon
   }
 
   /** Reads the producer id and sequence number from the named headers. Both are optional. */
-  public static ProducerParams ofHeaders(Fields headers, String idName, String sequenceName)
-      throws InvalidJsonException {
+  public static ProducerParams ofHeaders(Fields headers, String idName, String sequenceName) {
     return new ProducerParams(
         headers.longInteger(idName, 1, Long.MAX_VALUE),
         Optional.empty(),
@@ -43,9 +43,9 @@ public record ProducerParams(OptionalLong id, Optional<String> uuid, OptionalLon
   /**
    * Merges these values with those from another part of the request.
    *
-   * @throws InvalidJsonException if both parts set the same field
+   * @throws ServiceException if both parts set the same field
    */
-  public ProducerParams merge(ProducerParams other) throws InvalidJsonException {
+  public ProducerParams merge(ProducerParams other) {
     requireAtMostOne("producer_id", id.isPresent(), other.id.isPresent());
     requireAtMostOne("producer_uuid", uuid.isPresent(), other.uuid.isPresent());
     requireAtMostOne("sequence", sequence.isPresent(), other.sequence.isPresent());
@@ -55,34 +55,38 @@ public record ProducerParams(OptionalLong id, Optional<String> uuid, OptionalLon
         sequence.isPresent() ? sequence : other.sequence);
   }
 
-  private static void requireAtMostOne(String name, boolean isInFirst, boolean isInSecond)
-      throws InvalidJsonException {
+  private static void requireAtMostOne(String name, boolean isInFirst, boolean isInSecond) {
     if (isInFirst && isInSecond) {
-      throw InvalidJsonException.field(
-          name, "\"" + name + "\" must be set in only one of the body, the query and the headers.");
+      throw ServiceError.invalid(
+              name,
+              "\"" + name + "\" must be set in only one of the body, the query and the headers.")
+          .exception();
     }
   }
 
   /**
    * Returns the producer and sequence number, or empty if neither is set.
    *
-   * @throws InvalidJsonException if only one of them is set, or the producer is invalid
+   * @throws ServiceException if only one of them is set, or the producer is invalid
    */
-  public Optional<ProducerSequence> toSequence() throws InvalidJsonException {
+  public Optional<ProducerSequence> toSequence() {
     if (equals(NONE)) {
       return Optional.empty();
     }
     if (id.isEmpty() && uuid.isEmpty()) {
-      throw InvalidJsonException.field(
-          "producer_id", "\"sequence\" requires \"producer_id\" or \"producer_uuid\".");
+      throw ServiceError.invalid(
+              "producer_id", "\"sequence\" requires \"producer_id\" or \"producer_uuid\".")
+          .exception();
     }
     if (id.isPresent() && uuid.isPresent()) {
-      throw InvalidJsonException.field(
-          "producer_uuid", "\"producer_uuid\" cannot be combined with \"producer_id\".");
+      throw ServiceError.invalid(
+              "producer_uuid", "\"producer_uuid\" cannot be combined with \"producer_id\".")
+          .exception();
     }
     if (sequence.isEmpty()) {
       String producer = id.isPresent() ? "producer_id" : "producer_uuid";
-      throw InvalidJsonException.field("sequence", "\"" + producer + "\" requires \"sequence\".");
+      throw ServiceError.invalid("sequence", "\"" + producer + "\" requires \"sequence\".")
+          .exception();
     }
     return Optional.of(
         uuid.isPresent()
@@ -90,10 +94,11 @@ public record ProducerParams(OptionalLong id, Optional<String> uuid, OptionalLon
             : new ProducerSequence(id.getAsLong(), sequence.getAsLong()));
   }
 
-  private static UUID parseUuid(String text) throws InvalidJsonException {
+  private static UUID parseUuid(String text) {
     if (!RANDOM_UUID.matcher(text).matches()) {
-      throw InvalidJsonException.field(
-          "producer_uuid", "\"producer_uuid\" must be a random UUID (version 4), with hyphens.");
+      throw ServiceError.invalid(
+              "producer_uuid", "\"producer_uuid\" must be a random UUID (version 4), with hyphens.")
+          .exception();
     }
     return UUID.fromString(text);
   }

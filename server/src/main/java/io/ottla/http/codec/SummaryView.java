@@ -1,6 +1,6 @@
 package io.ottla.http.codec;
 
-import io.ottla.http.json.InvalidJsonException;
+import io.ottla.platform.result.ServiceException;
 import java.util.Optional;
 
 /** Parses the {@code view} parameter, which selects summaries instead of full descriptions. */
@@ -15,9 +15,9 @@ public final class SummaryView {
   /**
    * Returns whether the request has {@code view=summary}.
    *
-   * @throws InvalidJsonException if {@code view} has any other value
+   * @throws ServiceException if {@code view} has any other value
    */
-  public static boolean isRequested(Fields fields) throws InvalidJsonException {
+  public static boolean isRequested(Fields fields) {
     Optional<String> view = fields.text(FIELD);
     if (view.isPresent() && !view.get().equals(SUMMARY)) {
       throw fields.invalid(FIELD, "must be " + SUMMARY + " or omitted");

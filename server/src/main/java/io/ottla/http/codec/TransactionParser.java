@@ -1,8 +1,8 @@
 package io.ottla.http.codec;
 
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,8 +23,7 @@ public final class TransactionParser {
    * @param fields the fields already parsed from {@code body}, which is therefore valid JSON
    * @return the events, or an empty list if there are none
    */
-  public static List<TopicEvent> parseEvents(Fields fields, byte[] body, int lengthBytes)
-      throws InvalidJsonException {
+  public static List<TopicEvent> parseEvents(Fields fields, byte[] body, int lengthBytes) {
     List<Fields> eventObjects = fields.objects(EVENTS, EVENT_FIELDS);
     List<TopicEvent> events = new ArrayList<>();
     if (eventObjects.isEmpty()) {
@@ -54,9 +53,9 @@ public final class TransactionParser {
       }
       return events;
     } catch (JacksonException e) {
-      throw new InvalidJsonException(Json.parseError(e).atIndex(events.size()));
-    } catch (InvalidJsonException e) {
-      throw new InvalidJsonException(e.error().atIndex(events.size()));
+      throw Json.parseError(e).atIndex(events.size()).exception();
+    } catch (ServiceException e) {
+      throw e.error().atIndex(events.size()).exception();
     }
   }
 }

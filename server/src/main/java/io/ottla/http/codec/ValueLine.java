@@ -2,12 +2,13 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.Ascii;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonScanner;
 import io.ottla.http.json.JsonScanner.ScanResult;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.Utf8;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,7 @@ public final class ValueLine implements LineParser {
   }
 
   @Override
-  public Event parse(byte[] bytes, int from, int to) throws InvalidJsonException {
+  public Event parse(byte[] bytes, int from, int to) {
     if (JsonScanner.scan(bytes, from, to) == ScanResult.NOT_JSON) {
       throw invalidJson("line", bytes, from, to);
     }
@@ -53,21 +54,24 @@ public final class ValueLine implements LineParser {
    *
    * @param subject what the message calls the input, such as {@code "line"}
    */
-  static InvalidJsonException invalidJson(String subject, byte[] bytes, int from, int to) {
+  static ServiceException invalidJson(String subject, byte[] bytes, int from, int to) {
     if (!Utf8.isValid(bytes, from, to)) {
-      return InvalidJsonException.body("The " + subject + " is not valid UTF-8.");
+      return new ServiceException(
+          ErrorCode.INVALID_REQUEST, "The " + subject + " is not valid UTF-8.");
     }
     try (JsonParser parser = Json.parser(bytes, from, to)) {
       parser.nextToken();
       parser.skipChildren();
       parser.finishToken();
       if (parser.nextToken() != null) {
-        return InvalidJsonException.body(
+        return new ServiceException(
+            ErrorCode.INVALID_REQUEST,
             "The " + subject + " has unexpected content after its JSON value.");
       }
     } catch (JacksonException | IllegalStateException e) {
-      return new InvalidJsonException(Json.parseError(subject, e));
+      return Json.parseError(subject, e).exception();
     }
-    return InvalidJsonException.body("The " + subject + " is not valid JSON.");
+    return new ServiceException(
+        ErrorCode.INVALID_REQUEST, "The " + subject + " is not valid JSON.");
   }
 }

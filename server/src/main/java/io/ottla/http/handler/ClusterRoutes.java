@@ -11,14 +11,13 @@ import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.Services;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
@@ -65,7 +64,7 @@ public final class ClusterRoutes {
   }
 
   /** {@code POST /cluster}: creates a cluster. */
-  private Reply create(Request request) throws InvalidJsonException, ProblemException {
+  private Reply create(Request request) {
     Fields fields = request.fields(CREATE_FIELDS);
     var newCluster =
         new Clusters.NewCluster(
@@ -101,7 +100,7 @@ public final class ClusterRoutes {
   }
 
   /** {@code GET /cluster}: lists all clusters, including offline ones. */
-  private Reply list(Request request) throws InvalidJsonException {
+  private Reply list(Request request) {
     PageRequest requested = PAGING.parse(request.fields(Set.of("limit", "cursor")));
     var clusters = services.describeClusters(request.permissions());
     Page<ClusterJson> page =
@@ -117,7 +116,7 @@ public final class ClusterRoutes {
   }
 
   /** {@code GET /cluster/{name}}: describes a cluster. The summary view omits its topics. */
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     boolean isSummary = SummaryView.isRequested(request.fields(Set.of(SummaryView.FIELD)));
     var clusters = services.describeClusters(request.permissions());
     String name = request.pathParameter(0);
@@ -129,7 +128,7 @@ public final class ClusterRoutes {
   /**
    * {@code GET /cluster/{name}/check}: checks that the replicas of a cluster contain the same data.
    */
-  private Reply check(Request request) throws InvalidJsonException, ProblemException {
+  private Reply check(Request request) {
     Fields fields = request.fields(Set.of("topic", "cursor", "timeout_ms"));
     Optional<String> cursorText = fields.text("cursor");
     Optional<CheckCursor> cursor = cursorText.flatMap(CheckCursor::parse);
@@ -152,7 +151,7 @@ public final class ClusterRoutes {
   }
 
   /** {@code PATCH /cluster/{name}}: changes the Kafka ports or adds brokers. */
-  private Reply alter(Request request) throws InvalidJsonException, ProblemException {
+  private Reply alter(Request request) {
     Fields fields = request.fields(Set.of("kafka_port", "num_brokers", "allow_shorter_id_window"));
     OptionalInt kafkaPort = kafkaPort(fields);
     OptionalInt numBrokers = fields.integer("num_brokers", 1, ClusterIdentity.MAX_BROKERS);
@@ -174,21 +173,21 @@ public final class ClusterRoutes {
   }
 
   /** Reads {@code kafka_port}. An explicit JSON {@code null} disables the Kafka ports. */
-  private static OptionalInt kafkaPort(Fields fields) throws InvalidJsonException {
+  private static OptionalInt kafkaPort(Fields fields) {
     return fields.isNull("kafka_port")
         ? OptionalInt.of(KafkaPorts.NONE)
         : fields.integer("kafka_port", 0, KafkaPorts.MAX_PORT);
   }
 
   /** {@code DELETE /cluster}: deletes the offline cluster in a log directory. */
-  private Reply deleteOffline(Request request) throws InvalidJsonException, ProblemException {
+  private Reply deleteOffline(Request request) {
     String logDirectory = request.fields(Set.of("log_directory")).requiredText("log_directory");
     orProblem(services.clusters().deleteOffline(logDirectory));
     return Reply.noContent();
   }
 
   /** {@code DELETE /cluster/{name}}: deletes a cluster and its directory. */
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
     orProblem(services.clusters().delete(request.pathParameter(0), isForced));
     return Reply.noContent();
@@ -197,7 +196,7 @@ public final class ClusterRoutes {
   /**
    * {@code POST /cluster/{name}/brokers/{id}/stop}: stops a broker cleanly or simulates a crash.
    */
-  private Reply stopBroker(Request request) throws InvalidJsonException, ProblemException {
+  private Reply stopBroker(Request request) {
     Fields fields = request.fields(Set.of("mode"));
     StopMode mode =
         switch (fields.text("mode").orElse("clean")) {
@@ -211,21 +210,21 @@ public final class ClusterRoutes {
   }
 
   /** {@code POST /cluster/{name}/brokers/{id}/start}: starts a stopped broker. */
-  private Reply startBroker(Request request) throws InvalidJsonException, ProblemException {
+  private Reply startBroker(Request request) {
     request.fields(Set.of());
     int id = brokerId(request);
     return brokerStateReply(
         orProblem(services.clusters().startBroker(request.pathParameter(0), id)));
   }
 
-  private static int brokerId(Request request) throws InvalidJsonException {
+  private static int brokerId(Request request) {
     return (int)
         request
             .pathNumber(1, 9)
             .orElseThrow(
                 () ->
-                    InvalidJsonException.field(
-                        "id", "The broker \"id\" must be a positive integer."));
+                    ServiceError.invalid("id", "The broker \"id\" must be a positive integer.")
+                        .exception());
   }
 
   private record BrokerStateJson(int id, String state) {}

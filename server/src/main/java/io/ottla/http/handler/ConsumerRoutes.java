@@ -7,12 +7,11 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.ConsumerDescription;
@@ -62,7 +61,7 @@ public final class ConsumerRoutes {
   }
 
   /** {@code POST /consumer}: creates a consumer subscribed to one or more topics. */
-  private Reply create(Request request) throws InvalidJsonException, ProblemException {
+  private Reply create(Request request) {
     Fields fields = request.fields(CREATE_FIELDS);
     List<String> topics = fields.texts("topics");
     if (!fields.has("topics")) {
@@ -126,7 +125,7 @@ public final class ConsumerRoutes {
   }
 
   /** {@code GET /consumer}: lists the consumers, optionally of one group. */
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "group", "limit", "cursor"));
     Page<ConsumerSummaryJson> page =
         orProblem(
@@ -138,7 +137,7 @@ public final class ConsumerRoutes {
   }
 
   /** {@code GET /consumer/{id}}: describes a consumer. */
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     request.fields(Set.of());
     ConsumerDescription consumer =
         orProblem(services.describeConsumers(request.permissions()).describe(consumerId(request)));
@@ -146,26 +145,27 @@ public final class ConsumerRoutes {
   }
 
   /** {@code DELETE /consumer/{id}}: removes a consumer from its group and deletes it. */
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     request.fields(Set.of());
     orProblem(services.consumers(request.permissions()).delete(consumerId(request)));
     return Reply.noContent();
   }
 
   /** {@code POST /consumer/{id}/heartbeat}: keeps a consumer's session alive. */
-  private Reply heartbeat(Request request) throws InvalidJsonException, ProblemException {
+  private Reply heartbeat(Request request) {
     request.fields(Set.of());
     return Reply.json(
         200, orProblem(services.consumers(request.permissions()).heartbeat(consumerId(request))));
   }
 
   /** {@code POST /consumer/{id}/seek}: moves a consumer's positions. */
-  private Reply seek(Request request) throws InvalidJsonException, ProblemException {
+  private Reply seek(Request request) {
     Fields fields = request.fields(Set.of("offsets", "to"));
     long consumerId = consumerId(request);
     Optional<StartFrom> to = fields.startFrom("to");
     if (to.isPresent() ? fields.hasNonEmpty("offsets") : !fields.has("offsets")) {
-      throw InvalidJsonException.field("to", "Exactly one of \"to\" and \"offsets\" is required.");
+      throw ServiceError.invalid("to", "Exactly one of \"to\" and \"offsets\" is required.")
+          .exception();
     }
     SeekRequest seekRequest =
         to.isPresent()
@@ -175,12 +175,12 @@ public final class ConsumerRoutes {
         200, orProblem(services.seekConsumer(request.permissions()).seek(seekRequest)));
   }
 
-  static long consumerId(Request request) throws InvalidJsonException {
+  static long consumerId(Request request) {
     return request
         .pathNumber(0, 18)
         .orElseThrow(
             () ->
-                InvalidJsonException.field(
-                    "id", "The consumer \"id\" must be a positive integer."));
+                ServiceError.invalid("id", "The consumer \"id\" must be a positive integer.")
+                    .exception());
   }
 }

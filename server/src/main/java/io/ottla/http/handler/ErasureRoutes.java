@@ -7,9 +7,7 @@ import io.ottla.cluster.api.ErasureStatus;
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Utf8;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -81,7 +79,7 @@ public final class ErasureRoutes {
   }
 
   /** {@code POST /topic/{name}/erasures}: starts to erase the events of some keys. */
-  private Reply start(Request request) throws InvalidJsonException, ProblemException {
+  private Reply start(Request request) {
     Fields fields = request.fields(Set.of("cluster", "keys", "keys_base64", "force"));
     var erasure =
         new Erasures.ErasureRequest(
@@ -93,7 +91,7 @@ public final class ErasureRoutes {
     return Reply.json(202, ErasureJson.of(orProblem(services.erasures().start(erasure))));
   }
 
-  private static List<byte[]> parseKeys(Fields fields) throws InvalidJsonException {
+  private static List<byte[]> parseKeys(Fields fields) {
     List<byte[]> keys = new ArrayList<>();
     for (String text : nonEmptyTexts(fields, "keys")) {
       keys.add(Utf8.encode(text, "keys"));
@@ -113,8 +111,7 @@ public final class ErasureRoutes {
   }
 
   /** An unset variable must not pass for a key whose events were erased. */
-  private static List<String> nonEmptyTexts(Fields fields, String name)
-      throws InvalidJsonException {
+  private static List<String> nonEmptyTexts(Fields fields, String name) {
     List<String> texts = fields.texts(name);
     if (texts.contains("")) {
       throw fields.invalid(name, "must not contain an empty key");
@@ -125,7 +122,7 @@ public final class ErasureRoutes {
   record ErasureListJson(List<ErasureJson> erasures, Optional<String> nextCursor) {}
 
   /** {@code GET /topic/{name}/erasures}: lists the erasures of a topic, newest first. */
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "limit", "cursor"));
     Page<ErasureJson> page =
         orProblem(
@@ -137,7 +134,7 @@ public final class ErasureRoutes {
   }
 
   /** {@code GET /topic/{name}/erasures/{id}}: returns the status of an erasure. */
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     ErasureStatus status =
         orProblem(

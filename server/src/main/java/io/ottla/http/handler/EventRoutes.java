@@ -9,8 +9,6 @@ import io.ottla.http.handler.event.PostEventBytes;
 import io.ottla.http.handler.event.PostEvents;
 import io.ottla.http.handler.upload.PostEventItems;
 import io.ottla.http.handler.upload.PostEventLines;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
@@ -74,8 +72,7 @@ public final class EventRoutes {
         new BodyHandler.Buffered(new PostEventBytes(publisher), BodyReader.MAX_BODY_BYTES));
   }
 
-  private Reply read(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  private Reply read(Request request) throws InterruptedException {
     return new GetEvents(new AuthorizedReader(services, request.permissions())).handle(request);
   }
 

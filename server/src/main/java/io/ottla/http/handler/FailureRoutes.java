@@ -5,8 +5,6 @@ import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.service.consumer.offset.FailedEvents.MAX_ERROR_CHARS;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -31,7 +29,7 @@ public final class FailureRoutes {
   }
 
   /** {@code POST /consumer/{id}/failure}: records that the consumer has failed on an event. */
-  private Reply report(Request request) throws InvalidJsonException, ProblemException {
+  private Reply report(Request request) {
     Fields fields = request.fields(Set.of("topic", "partition", "offset", "error", "cursor"));
     long consumerId = ConsumerRoutes.consumerId(request);
     EventPosition event = parsePosition(fields);
@@ -47,7 +45,7 @@ public final class FailureRoutes {
   }
 
   /** {@code POST /group/{name}/skip}: commits past the reported event that blocks a partition. */
-  private Reply skip(Request request) throws InvalidJsonException, ProblemException {
+  private Reply skip(Request request) {
     Fields fields = request.fields(Set.of("cluster", "topic", "partition", "offset"));
     CommitResult result =
         orProblem(
@@ -58,7 +56,7 @@ public final class FailureRoutes {
         200, new OffsetRoutes.CommitJson(result.consumerId(), result.group(), result.committed()));
   }
 
-  private static EventPosition parsePosition(Fields fields) throws InvalidJsonException {
+  private static EventPosition parsePosition(Fields fields) {
     return new EventPosition(
         fields.requiredText("topic"),
         fields.partition().orElseThrow(() -> fields.missing("partition")),

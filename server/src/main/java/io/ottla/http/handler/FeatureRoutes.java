@@ -5,8 +5,6 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -28,12 +26,12 @@ public final class FeatureRoutes {
         Route.of("POST", "/feature/upgrade", this::upgrade).requires(OPERATE));
   }
 
-  private Reply describe(Request request) throws InvalidJsonException {
+  private Reply describe(Request request) {
     request.fields(Set.of());
     return Reply.json(200, services.administerFeatures().describe());
   }
 
-  private Reply upgrade(Request request) throws InvalidJsonException, ProblemException {
+  private Reply upgrade(Request request) {
     Fields fields = request.fields(Set.of("level"));
     int level =
         fields.integer("level", 0, Integer.MAX_VALUE).orElseThrow(() -> fields.missing("level"));

@@ -7,25 +7,23 @@ import static io.ottla.security.authorization.Action.OPERATE;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.JsonDocument;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.monitoring.SummarizeGroups.GroupSummary;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -105,7 +103,7 @@ public final class GroupRoutes {
    * {@code GET /group}: lists the consumer groups of one or all clusters. With {@code all}, the
    * list includes the groups of inactive consumers that have never committed.
    */
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields =
         request.fields(Set.of("cluster", "all", "topic", SummaryView.FIELD, "limit", "cursor"));
     PageRequest requested = PAGING.parse(fields);
@@ -135,7 +133,7 @@ public final class GroupRoutes {
   }
 
   /** {@code GET /group/{name}}: describes a consumer group, with its members, offsets and lag. */
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     GroupDescription group =
         orProblem(
@@ -151,15 +149,15 @@ public final class GroupRoutes {
     return Reply.json(200, body);
   }
 
-  private static ProblemException noMemoryForDescription() {
+  private static ServiceException noMemoryForDescription() {
     String detail =
         "There is not enough memory to describe the group. GET /consumer lists its members in"
             + " pages.";
-    return new ProblemException(new Problem(503, "overloaded", true, detail, Map.of()));
+    return new ServiceException(ErrorCode.OVERLOADED, detail);
   }
 
   /** {@code DELETE /group/{name}}: deletes a consumer group that has no active members. */
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     orProblem(
         services.deleteGroup(request.permissions()).delete(cluster, request.pathParameter(0)));

@@ -1,15 +1,14 @@
 package io.ottla.http.handler;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -38,7 +37,7 @@ public final class HealthRoutes {
   }
 
   /** {@code GET /health/live}: returns 200 as long as the process responds. */
-  Reply live(Request request) throws InvalidJsonException {
+  Reply live(Request request) {
     request.fields(Set.of());
     return Reply.json(200, new JsonBuffer(32).raw("{\"status\":\"live\"}"));
   }
@@ -50,7 +49,7 @@ public final class HealthRoutes {
    * <p>If the check fails, the response is a 503 with the reasons. Otherwise it includes any
    * warnings about partial outages, low disk space or an insecure configuration.
    */
-  Reply ready(Request request) throws InvalidJsonException, ProblemException {
+  Reply ready(Request request) {
     Fields fields = request.fields(Set.of(SCOPE));
     Optional<String> scope = fields.text(SCOPE);
     if (scope.isPresent() && !scope.get().equals("node")) {
@@ -59,15 +58,13 @@ public final class HealthRoutes {
     }
     List<String> reasons = (scope.isPresent() ? nodeNotReadyReasons : notReadyReasons).get();
     if (!reasons.isEmpty()) {
-      throw new ProblemException(
-          new Problem(
-              503,
-              "not_ready",
-              true,
+      throw ServiceError.of(
+              ErrorCode.NOT_READY,
               scope.isPresent()
                   ? "This node is not ready: see reasons."
-                  : "The server is not ready: see reasons.",
-              Map.of("reasons", reasons)));
+                  : "The server is not ready: see reasons.")
+          .with(new ErrorDetail.Reasons(reasons))
+          .exception();
     }
     return Reply.json(200, readyJson());
   }

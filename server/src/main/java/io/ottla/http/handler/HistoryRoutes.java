@@ -4,11 +4,10 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.Services;
 import io.ottla.service.monitoring.DescribeHistory;
 import io.ottla.service.monitoring.DescribeHistory.GroupHistory;
@@ -70,14 +69,15 @@ public final class HistoryRoutes {
    * {@code GET /history}: returns the traffic of a cluster or topic, or the progress of a consumer
    * group, over the last hour.
    */
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     DescribeHistory historyService = services.describeHistory(request.permissions());
     Fields fields = request.fields(Set.of("cluster", "topic", "group"));
     Optional<String> cluster = fields.text("cluster");
     Optional<String> topic = fields.text("topic");
     Optional<String> group = fields.text("group");
     if (topic.isPresent() && group.isPresent()) {
-      throw InvalidJsonException.field("group", "\"group\" cannot be combined with \"topic\".");
+      throw ServiceError.invalid("group", "\"group\" cannot be combined with \"topic\".")
+          .exception();
     }
     if (group.isPresent()) {
       GroupHistory progress = orProblem(historyService.groupProgress(cluster, group.get()));

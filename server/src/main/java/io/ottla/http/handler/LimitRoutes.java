@@ -4,8 +4,6 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -58,7 +56,7 @@ public final class LimitRoutes {
   record HolderJson(String name, long used) {}
 
   /** {@code GET /limits}: reports each kind of state in each Raft group of a cluster. */
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     Fields fields = request.fields(Set.of("cluster"));
     DescribeLimits.LimitsReport report =
         orProblem(services.describeLimits().describe(fields.text("cluster")));

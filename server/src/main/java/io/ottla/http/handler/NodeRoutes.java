@@ -4,8 +4,6 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -44,7 +42,7 @@ public final class NodeRoutes {
   }
 
   /** {@code POST /quorum/recover}: plans or executes the recovery of the controller quorum. */
-  private Reply recoverQuorum(Request request) throws InvalidJsonException, ProblemException {
+  private Reply recoverQuorum(Request request) {
     var fields = request.fields(Set.of("lost", "execute"));
     Set<Integer> lost = Set.copyOf(fields.ids("lost"));
     boolean shouldExecute = fields.bool("execute").orElse(false);
@@ -52,7 +50,7 @@ public final class NodeRoutes {
   }
 
   /** {@code POST /cell/recover}: plans or starts the recovery of the cells without a majority. */
-  private Reply recoverCells(Request request) throws InvalidJsonException, ProblemException {
+  private Reply recoverCells(Request request) {
     var fields = request.fields(Set.of("lost", "execute"));
     Set<Integer> lost = Set.copyOf(fields.ids("lost"));
     boolean shouldExecute = fields.bool("execute").orElse(false);
@@ -60,20 +58,20 @@ public final class NodeRoutes {
   }
 
   /** {@code POST /node/{id}/replace}: replaces a lost node with one that is waiting to join. */
-  private Reply replace(Request request) throws InvalidJsonException, ProblemException {
+  private Reply replace(Request request) {
     Optional<String> peerAddress = request.fields(Set.of("peer")).text("peer");
     int id = nodeId(request);
     return Reply.json(200, orProblem(services.administerNodes().replace(id, peerAddress)));
   }
 
   /** {@code GET /node}: returns this node's view of all nodes in the deployment. */
-  private Reply list(Request request) throws InvalidJsonException {
+  private Reply list(Request request) {
     request.fields(Set.of());
     return Reply.json(200, services.administerNodes().describeAll(localUrl));
   }
 
   /** {@code POST /node/{id}/drain}: starts a drain, and returns the node list. */
-  private Reply drain(Request request) throws InvalidJsonException, ProblemException {
+  private Reply drain(Request request) {
     boolean isLost = request.fields(Set.of("lost")).bool("lost").orElse(false);
     return Reply.json(200, orProblem(services.administerNodes().drain(nodeId(request), isLost)));
   }

@@ -7,11 +7,10 @@ import static io.ottla.security.authorization.Action.DESCRIBE;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitRequest;
@@ -60,7 +59,7 @@ public final class OffsetRoutes {
       List<Committed> committed) {}
 
   /** {@code POST /offset}: commits a consumer's offsets or resets a group's offsets. */
-  private Reply commit(Request request) throws InvalidJsonException, ProblemException {
+  private Reply commit(Request request) {
     Fields fields = request.fields(COMMIT_FIELDS);
     OptionalLong consumerId = parseCommittingConsumer(fields);
     CommitRequest commitRequest =
@@ -73,7 +72,7 @@ public final class OffsetRoutes {
   }
 
   /** {@code DELETE /offset}: deletes a group's committed offsets in one topic. */
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     Fields fields = request.fields(Set.copyOf(GROUP_FIELDS));
     orProblem(
         services
@@ -89,7 +88,7 @@ public final class OffsetRoutes {
    * Returns the {@code consumer_id}, or else the consumer that received the cursor. A cursor is not
    * signed, so both need the same authorization.
    */
-  private static OptionalLong parseCommittingConsumer(Fields fields) throws InvalidJsonException {
+  private static OptionalLong parseCommittingConsumer(Fields fields) {
     OptionalLong consumerId = fields.longInteger("consumer_id", 1, Long.MAX_VALUE);
     Optional<String> cursor = fields.text("cursor");
     if (consumerId.isPresent() || cursor.isEmpty()) {
@@ -102,16 +101,16 @@ public final class OffsetRoutes {
     return recipient;
   }
 
-  private static CommitRequest parseConsumerCommit(Fields fields, long consumerId)
-      throws InvalidJsonException {
+  private static CommitRequest parseConsumerCommit(Fields fields, long consumerId) {
     for (String field : RESET_FIELDS) {
       if (fields.has(field)) {
-        throw InvalidJsonException.field(
-            field,
-            "\""
-                + field
-                + "\" is for resetting a group and cannot be combined with \"consumer_id\" or"
-                + " \"cursor\".");
+        throw ServiceError.invalid(
+                field,
+                "\""
+                    + field
+                    + "\" is for resetting a group and cannot be combined with \"consumer_id\" or"
+                    + " \"cursor\".")
+            .exception();
       }
     }
     Optional<String> cursor = fields.text("cursor");
@@ -121,8 +120,7 @@ public final class OffsetRoutes {
         : parseCommit(fields, consumerId);
   }
 
-  static CommitRequest.ByConsumer parseCommit(Fields fields, long consumerId)
-      throws InvalidJsonException {
+  static CommitRequest.ByConsumer parseCommit(Fields fields, long consumerId) {
     Optional<String> cursor = fields.text("cursor");
     if (cursor.isPresent()) {
       if (fields.hasNonEmpty("offsets")) {
@@ -136,18 +134,20 @@ public final class OffsetRoutes {
         : new CommitRequest.Position(consumerId);
   }
 
-  private static CommitRequest parseReset(Fields fields) throws InvalidJsonException {
+  private static CommitRequest parseReset(Fields fields) {
     Optional<String> group = fields.text("group");
     if (group.isEmpty()) {
-      throw InvalidJsonException.field(
-          "consumer_id",
-          "\"consumer_id\" or \"cursor\" is required, or \"group\" to reset a group.");
+      throw ServiceError.invalid(
+              "consumer_id",
+              "\"consumer_id\" or \"cursor\" is required, or \"group\" to reset a group.")
+          .exception();
     }
     Optional<StartFrom> to = fields.startFrom("to");
     List<PartitionOffset> offsets =
         fields.hasNonEmpty("offsets") ? parseOffsets(fields, OFFSET_FIELDS) : List.of();
     if (to.isPresent() == !offsets.isEmpty()) {
-      throw InvalidJsonException.field("to", "Exactly one of \"to\" and \"offsets\" is required.");
+      throw ServiceError.invalid("to", "Exactly one of \"to\" and \"offsets\" is required.")
+          .exception();
     }
     return new CommitRequest.Reset(
         fields.text("cluster"), group.get(), fields.requiredText("topic"), to, offsets);
@@ -158,8 +158,7 @@ public final class OffsetRoutes {
    *
    * @param allowedFields the fields that each element may have
    */
-  static List<PartitionOffset> parseOffsets(Fields fields, Set<String> allowedFields)
-      throws InvalidJsonException {
+  static List<PartitionOffset> parseOffsets(Fields fields, Set<String> allowedFields) {
     List<PartitionOffset> offsets = new ArrayList<>();
     for (Fields entry : fields.objects("offsets", allowedFields)) {
       if (!entry.has("partition")) {
@@ -190,27 +189,29 @@ public final class OffsetRoutes {
   /**
    * {@code GET /offset}: returns the positions, committed offsets and lag of a consumer or group.
    */
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     OffsetsRequest offsetsRequest =
         parseOffsetsRequest(request.fields(Set.of("consumer_id", "group", "topic", "cluster")));
     return Reply.json(
         200, orProblem(services.describeOffsets(request.permissions()).describe(offsetsRequest)));
   }
 
-  private static OffsetsRequest parseOffsetsRequest(Fields fields) throws InvalidJsonException {
+  private static OffsetsRequest parseOffsetsRequest(Fields fields) {
     OptionalLong consumerId = fields.longInteger("consumer_id", 1, Long.MAX_VALUE);
     if (consumerId.isPresent()) {
       for (String field : GROUP_FIELDS) {
         if (fields.has(field)) {
-          throw InvalidJsonException.field(
-              field, "\"" + field + "\" cannot be combined with \"consumer_id\".");
+          throw ServiceError.invalid(
+                  field, "\"" + field + "\" cannot be combined with \"consumer_id\".")
+              .exception();
         }
       }
       return new OffsetsRequest.OfConsumer(consumerId.getAsLong());
     }
     Optional<String> group = fields.text("group");
     if (group.isEmpty()) {
-      throw InvalidJsonException.field("consumer_id", "\"consumer_id\" or \"group\" is required.");
+      throw ServiceError.invalid("consumer_id", "\"consumer_id\" or \"group\" is required.")
+          .exception();
     }
     return new OffsetsRequest.OfGroup(fields.text("cluster"), group.get(), fields.text("topic"));
   }

@@ -4,8 +4,6 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -68,7 +66,7 @@ public final class ProblemRoutes {
   }
 
   /** {@code GET /problems}: checks the resources that the caller may describe. */
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "type", "name"));
     if (fields.hasText("name", "")) {
       throw fields.invalid("name", "must not be empty");
@@ -84,12 +82,12 @@ public final class ProblemRoutes {
   }
 
   /** {@code GET /disks}: measures the data directories of all nodes. */
-  private Reply disks(Request request) throws InvalidJsonException {
+  private Reply disks(Request request) {
     request.fields(Set.of());
     return Reply.json(200, services.describeDisks().describe());
   }
 
-  private static Optional<ResourceType> parseType(Fields fields) throws InvalidJsonException {
+  private static Optional<ResourceType> parseType(Fields fields) {
     Optional<String> text = fields.text("type");
     List<String> names = Stream.of(ResourceType.values()).map(ProblemRoutes::publicName).toList();
     if (text.isPresent() && !names.contains(text.get())) {

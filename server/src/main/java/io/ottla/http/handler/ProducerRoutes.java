@@ -7,8 +7,6 @@ import static io.ottla.security.authorization.Action.PRODUCE;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -48,7 +46,7 @@ public final class ProducerRoutes {
   record ProducerJson(long producerId, String name) {}
 
   /** {@code POST /producer}: registers a producer. Every call allocates a new producer id. */
-  private Reply register(Request request) throws InvalidJsonException, ProblemException {
+  private Reply register(Request request) {
     Fields fields = request.fields(Set.of("name", "cluster"));
     Producer producer =
         orProblem(
@@ -75,7 +73,7 @@ public final class ProducerRoutes {
   }
 
   /** {@code GET /producer}: lists the registered producers, newest first. */
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "name", "limit", "cursor"));
     Page<ProducerEntryJson> page =
         orProblem(
@@ -89,7 +87,7 @@ public final class ProducerRoutes {
   record DeletedProducersJson(int deleted) {}
 
   /** {@code DELETE /producer}: deletes the idle producers of one owner. */
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     Fields fields = request.fields(Set.of("cluster", "owner", "idle_ms"));
     String owner = fields.requiredText("owner");
     if (!OWNER.matcher(owner).matches() || owner.length() > Owner.MAX_CHARS) {

@@ -6,10 +6,8 @@ import static io.ottla.security.authorization.Action.READ;
 import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.Utf8;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -41,7 +39,7 @@ public final class SearchRoutes {
   }
 
   /** {@code GET /search}: returns the events of a topic that match the filters, newest first. */
-  private Reply search(Request request) throws InvalidJsonException, ProblemException {
+  private Reply search(Request request) {
     Fields fields = request.fields(SearchQuery.FIELDS);
     SearchRequest searchRequest = SearchQuery.parse(request, fields);
     return Reply.json(
@@ -105,8 +103,7 @@ public final class SearchRoutes {
 
     private SearchQuery() {}
 
-    static SearchRequest parse(Request request, Fields fields)
-        throws InvalidJsonException, ProblemException {
+    static SearchRequest parse(Request request, Fields fields) {
       OptionalLong since = parseTimestamp(fields, "since");
       OptionalLong until = parseTimestamp(fields, "until");
       if (since.isPresent() && until.isPresent() && since.getAsLong() > until.getAsLong()) {
@@ -129,7 +126,7 @@ public final class SearchRoutes {
           request.memory().response());
     }
 
-    private static Optional<ByteBuffer> parseText(Fields fields) throws InvalidJsonException {
+    private static Optional<ByteBuffer> parseText(Fields fields) {
       Optional<ByteBuffer> text =
           fields.has("text")
               ? Optional.of(ByteBuffer.wrap(Utf8.encode(fields.requiredText("text"), "text")))
@@ -140,8 +137,7 @@ public final class SearchRoutes {
       return text;
     }
 
-    private static OptionalLong parseTimestamp(Fields fields, String name)
-        throws InvalidJsonException {
+    private static OptionalLong parseTimestamp(Fields fields, String name) {
       Optional<StartFrom> start = fields.startFrom(name);
       if (start.isEmpty()) {
         return OptionalLong.empty();
@@ -157,8 +153,7 @@ public final class SearchRoutes {
      * Returns a hash that ties a cursor to the filters it was created with. The hash is stable
      * across processes.
      */
-    private static int filterHash(Fields fields, OptionalLong since, OptionalLong until)
-        throws InvalidJsonException {
+    private static int filterHash(Fields fields, OptionalLong since, OptionalLong until) {
       return List.of(
                   fields.partition(),
                   fields.key(),

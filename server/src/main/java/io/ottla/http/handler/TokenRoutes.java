@@ -5,15 +5,15 @@ import static io.ottla.security.authorization.Action.ADMINISTER;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
@@ -31,7 +31,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -78,7 +77,7 @@ public final class TokenRoutes {
   }
 
   /** {@code POST /token}: creates a token. This is the only response that contains its secret. */
-  Reply create(Request request) throws InvalidJsonException, ProblemException {
+  Reply create(Request request) {
     Fields fields = request.fields(CREATE_FIELDS);
     String name = fields.requiredText("name");
     Permissions permissions =
@@ -100,7 +99,7 @@ public final class TokenRoutes {
     } catch (IllegalArgumentException e) {
       throw fields.invalid("name", "is invalid: " + e.getMessage());
     } catch (TokenChangeRejectedException e) {
-      throw new ProblemException(Problem.of(409, "token_exists", e.getMessage()));
+      throw new ServiceException(ErrorCode.TOKEN_EXISTS, e.getMessage());
     } catch (NotCommittedException e) {
       throw notCommitted(
           e, "if the token is listed, revoke it, because its secret cannot be retrieved");
@@ -110,19 +109,15 @@ public final class TokenRoutes {
   }
 
   /** Returns the error for a change whose commit the controller quorum did not confirm. */
-  private static ProblemException notCommitted(NotCommittedException cause, String advice) {
-    return new ProblemException(
-        new Problem(
-            503,
-            "not_committed",
-            true,
-            ("The controller quorum did not confirm the change (%s). Check GET /token before"
-                    + " retrying: %s.")
-                .formatted(cause.getMessage(), advice),
-            Map.of()));
+  private static ServiceException notCommitted(NotCommittedException cause, String advice) {
+    return new ServiceException(
+        ErrorCode.NOT_COMMITTED,
+        ("The controller quorum did not confirm the change (%s). Check GET /token before"
+                + " retrying: %s.")
+            .formatted(cause.getMessage(), advice));
   }
 
-  private static Permissions parsePermissions(Fields fields) throws InvalidJsonException {
+  private static Permissions parsePermissions(Fields fields) {
     Optional<Role> role = Optional.empty();
     List<Grant> grants = new ArrayList<>();
     try {
@@ -144,7 +139,7 @@ public final class TokenRoutes {
   record TokenListJson(List<TokenJson> tokens, Optional<String> nextCursor) {}
 
   /** {@code GET /token}: lists the tokens without their secrets. */
-  private Reply list(Request request) throws InvalidJsonException {
+  private Reply list(Request request) {
     PageRequest requested = PAGING.parse(request.fields(Set.of("limit", "cursor")));
     try {
       Page<TokenJson> page =
@@ -161,7 +156,7 @@ public final class TokenRoutes {
    * {@code DELETE /token/{name}}: revokes a token. Connections that use it are closed within a
    * second.
    */
-  Reply revoke(Request request) throws InvalidJsonException, ProblemException {
+  Reply revoke(Request request) {
     request.fields(Set.of());
     try {
       tokens.revoke(request.pathParameter(0));
@@ -170,7 +165,7 @@ public final class TokenRoutes {
     } catch (TokenChangeRejectedException e) {
       // This may be the retry of an incomplete revocation, to which 404 would signal success.
       requirePropagated();
-      throw new ProblemException(Problem.of(404, "token_not_found", e.getMessage()));
+      throw new ServiceException(ErrorCode.TOKEN_NOT_FOUND, e.getMessage());
     } catch (NotCommittedException e) {
       throw notCommitted(
           e, "if the token is not listed, a retry shows whether all nodes reject it");
@@ -180,26 +175,21 @@ public final class TokenRoutes {
   }
 
   /** Fails if the nodes that lack the current tokens could keep serving with older ones. */
-  private void requirePropagated() throws ProblemException {
+  private void requirePropagated() {
     List<Integer> lagging;
     try {
       lagging = tokens.awaitPropagation();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new ProblemException(
-          new Problem(503, "not_ready", true, "The server is stopping.", Map.of()));
+      throw HttpErrors.STOPPING.exception();
     }
     if (!lagging.isEmpty()) {
-      throw new ProblemException(
-          new Problem(
-              503,
-              "revocation_incomplete",
-              true,
-              ("This node rejects the token, but nodes %s have not stored the change. If they are"
-                      + " running behind a network partition, they accept the token until it ends."
-                      + " Reconnect or stop them.")
-                  .formatted(lagging),
-              Map.of()));
+      throw new ServiceException(
+          ErrorCode.REVOCATION_INCOMPLETE,
+          ("This node rejects the token, but nodes %s have not stored the change. If they are"
+                  + " running behind a network partition, they accept the token until it ends."
+                  + " Reconnect or stop them.")
+              .formatted(lagging));
     }
   }
 

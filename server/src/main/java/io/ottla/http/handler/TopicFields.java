@@ -2,7 +2,6 @@ package io.ottla.http.handler;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicRequest.ConfigChange;
 import io.ottla.service.admin.TopicSettings;
@@ -38,7 +37,7 @@ final class TopicFields {
   private TopicFields() {}
 
   /** Returns the number of partitions. */
-  public static OptionalInt partitions(Fields fields) throws InvalidJsonException {
+  public static OptionalInt partitions(Fields fields) {
     return fields.integer("partitions", 1, Topic.MAX_PARTITIONS);
   }
 
@@ -46,8 +45,7 @@ final class TopicFields {
    * Returns the retention time in hours: at least one millisecond, or -1 for unlimited. At most one
    * of the fields in {@code names} may be set.
    */
-  public static OptionalDouble retentionHours(Fields fields, Set<String> names)
-      throws InvalidJsonException {
+  public static OptionalDouble retentionHours(Fields fields, Set<String> names) {
     String field = null;
     for (String name : new TreeSet<>(names)) {
       if (fields.has(name)) {
@@ -79,7 +77,7 @@ final class TopicFields {
    * as a field and in {@code configs}, as in a topic's description, but the values must then agree,
    * unless the entry of {@code configs} only repeats what is stored.
    */
-  static ConfigChange configChange(Fields fields) throws InvalidJsonException {
+  static ConfigChange configChange(Fields fields) {
     UnaryOperator<TopicConfig> typedFields = typedFields(fields);
     Map<String, Optional<String>> configs = fields.scalars(TopicSettings.FIELD);
     return current ->
@@ -88,7 +86,7 @@ final class TopicFields {
             .then(config -> requireOverrides(configs, current, config));
   }
 
-  private static UnaryOperator<TopicConfig> typedFields(Fields fields) throws InvalidJsonException {
+  private static UnaryOperator<TopicConfig> typedFields(Fields fields) {
     OptionalDouble retentionHours = retentionHours(fields, RETENTION);
     OptionalLong retentionBytes = retentionBytes(fields);
     OptionalLong segmentBytes = segmentBytes(fields);
@@ -152,7 +150,7 @@ final class TopicFields {
   }
 
   /** Returns the number of bytes to retain: at least 1, or -1 for unlimited. */
-  private static OptionalLong retentionBytes(Fields fields) throws InvalidJsonException {
+  private static OptionalLong retentionBytes(Fields fields) {
     OptionalLong bytes = fields.longInteger("retention_bytes", -1, Long.MAX_VALUE);
     if (bytes.isPresent() && bytes.getAsLong() == 0) {
       throw fields.invalid("retention_bytes", "must be at least 1, or -1 for unlimited");
@@ -160,24 +158,24 @@ final class TopicFields {
     return bytes;
   }
 
-  private static OptionalLong segmentBytes(Fields fields) throws InvalidJsonException {
+  private static OptionalLong segmentBytes(Fields fields) {
     return fields.longInteger(
         "segment_bytes", TopicConfig.MIN_SEGMENT_BYTES, TopicConfig.MAX_SEGMENT_BYTES);
   }
 
-  private static OptionalInt maxRecordBytes(Fields fields) throws InvalidJsonException {
+  private static OptionalInt maxRecordBytes(Fields fields) {
     return fields.integer("max_record_bytes", 1, TopicConfig.MAX_RECORD_BYTES_LIMIT);
   }
 
-  private static Optional<Compression> compression(Fields fields) throws InvalidJsonException {
+  private static Optional<Compression> compression(Fields fields) {
     return fields.oneOf("compression", Compression.values(), Compression::configName);
   }
 
-  private static Optional<TimestampType> timestampType(Fields fields) throws InvalidJsonException {
+  private static Optional<TimestampType> timestampType(Fields fields) {
     return fields.oneOf("timestamp_type", TimestampType.values(), TimestampType::text);
   }
 
-  private static Optional<CleanupPolicy> cleanupPolicy(Fields fields) throws InvalidJsonException {
+  private static Optional<CleanupPolicy> cleanupPolicy(Fields fields) {
     return fields.text("cleanup_policy").equals(Optional.of(DELETE_AND_COMPACT))
         ? Optional.of(CleanupPolicy.COMPACT_AND_DELETE)
         : fields.oneOf("cleanup_policy", CleanupPolicy.values(), CleanupPolicy::text);

@@ -7,17 +7,14 @@ import static io.ottla.security.authorization.Action.OPERATE;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.DescribeTopics;
@@ -85,19 +82,16 @@ public final class TopicRoutes {
   }
 
   /** {@code POST /topic}: creates a topic. */
-  private Reply create(Request request) throws InvalidJsonException, ProblemException {
+  private Reply create(Request request) {
     Fields fields = request.fields(CREATE_FIELDS);
     String name = fields.requiredText("name");
     try {
-      ServiceResult<TopicDescription> result =
-          services.topics().create(parseTopicRequest(fields, name));
-      if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
-          && error.code() != ErrorCode.TOPIC_EXISTS) {
-        RejectedCreations.log(name, error.detail());
+      return Reply.json(
+          201, TopicJson.of(orProblem(services.topics().create(parseTopicRequest(fields, name)))));
+    } catch (ServiceException e) {
+      if (e.code() != ErrorCode.TOPIC_EXISTS) {
+        RejectedCreations.log(name, e.error().detail());
       }
-      return Reply.json(201, TopicJson.of(orProblem(result)));
-    } catch (InvalidJsonException e) {
-      RejectedCreations.log(name, e.error().detail());
       throw e;
     }
   }
@@ -111,7 +105,7 @@ public final class TopicRoutes {
    * {@code GET /topic}: lists the topics of one or all clusters. The summary view has per-topic
    * totals instead of partitions.
    */
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", SummaryView.FIELD, "limit", "cursor"));
     PageRequest requested = PAGING.parse(fields);
     Optional<String> cluster = fields.text("cluster");
@@ -133,7 +127,7 @@ public final class TopicRoutes {
   }
 
   /** {@code GET /topic/{name}}: describes a topic, with its partitions and replicas. */
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     DescribeTopics topics = services.describeTopics(request.permissions());
     TopicDescription topic = orProblem(topics.describe(cluster, request.pathParameter(0)));
@@ -148,7 +142,7 @@ public final class TopicRoutes {
   record VolumeJson(String topic, Instant since, Instant until, long bucketMs, List<Long> counts) {}
 
   /** {@code GET /topic/{name}/volume}: returns a topic's event counts per time bucket. */
-  private Reply volume(Request request) throws InvalidJsonException, ProblemException {
+  private Reply volume(Request request) {
     Fields fields = request.fields(VOLUME_FIELDS);
     var volumeRequest =
         new VolumeRequest(
@@ -183,7 +177,7 @@ public final class TopicRoutes {
   record RejectedValuesJson(long count, List<RejectedValueJson> rejections) {}
 
   /** {@code GET /topic/{name}/rejections}: returns the latest failures of schema validation. */
-  private Reply rejections(Request request) throws InvalidJsonException, ProblemException {
+  private Reply rejections(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     SchemaRejections.Summary summary =
         orProblem(
@@ -198,7 +192,7 @@ public final class TopicRoutes {
   }
 
   /** {@code PATCH /topic/{name}}: changes the configuration or adds partitions. */
-  private Reply alter(Request request) throws InvalidJsonException, ProblemException {
+  private Reply alter(Request request) {
     Fields fields = request.fields(ALTER_FIELDS);
     var topicRequest = parseTopicRequest(fields, request.pathParameter(0));
     boolean isForced = fields.bool("force").orElse(false);
@@ -212,7 +206,7 @@ public final class TopicRoutes {
    * {@code DELETE /topic/{name}/events}: deletes the events of one partition before an offset, or
    * with {@code all} those of a partition or topic.
    */
-  private Reply trim(Request request) throws InvalidJsonException, ProblemException {
+  private Reply trim(Request request) {
     Fields fields = request.fields(Set.of("cluster", "partition", "before", "all", "force"));
     String topic = request.pathParameter(0);
     OptionalInt partition = fields.partition();
@@ -231,7 +225,7 @@ public final class TopicRoutes {
   }
 
   /** {@code DELETE /topic/{name}}: deletes a topic and its records. */
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     Fields fields = request.fields(Set.of("cluster", "force"));
     boolean isForced = fields.bool("force").orElse(false);
     orProblem(services.topics().delete(fields.text("cluster"), request.pathParameter(0), isForced));
@@ -239,8 +233,7 @@ public final class TopicRoutes {
   }
 
   /** Parses the cluster and the {@link #SETTING_FIELDS} of a request for the named topic. */
-  public static TopicRequest parseTopicRequest(Fields fields, String name)
-      throws InvalidJsonException {
+  public static TopicRequest parseTopicRequest(Fields fields, String name) {
     return new TopicRequest(
         fields.text("cluster"),
         name,

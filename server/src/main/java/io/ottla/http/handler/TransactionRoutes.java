@@ -17,10 +17,8 @@ import io.ottla.http.codec.TransactionParser;
 import io.ottla.http.handler.event.IdempotencyKey;
 import io.ottla.http.handler.event.ProduceQuery;
 import io.ottla.http.handler.event.TraceHeaders;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
@@ -114,13 +112,12 @@ public final class TransactionRoutes {
       Optional<String> group,
       Optional<List<CommitResult.Committed>> offsets) {}
 
-  private Reply commit(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  private Reply commit(Request request) throws InterruptedException {
     if (request.bodyLengthBytes() > UNTRACKED_BODY_BYTES) {
       long copiesBytes = (long) BODY_COPIES * request.bodyLengthBytes();
       ProduceBody.requireCapacity(request.memory().request(), copiesBytes);
       if (!request.memory().request().reserve(copiesBytes, MEMORY_TIMEOUT)) {
-        throw ProblemException.overloaded().notAppended();
+        throw HttpErrors.OVERLOADED.notAppended().exception();
       }
     }
     Fields fields = request.fields(FIELDS);
@@ -141,8 +138,7 @@ public final class TransactionRoutes {
         switch (execute(request, fields, transaction)) {
           case ServiceResult.Ok<CommittedTransaction>(var committed) -> committed;
           case ServiceResult.Rejected<CommittedTransaction>(ServiceError error) ->
-              throw new ProblemException(
-                  Problem.of(error.mayHaveAppended() ? error : error.notAppended()));
+              throw (error.mayHaveAppended() ? error : error.notAppended()).exception();
         };
     return Reply.json(
         result.isReadable() ? 201 : 202,
@@ -156,8 +152,7 @@ public final class TransactionRoutes {
             result.commit().map(CommitResult::committed)));
   }
 
-  private static List<TopicEvent> parseEvents(Request request, Fields fields)
-      throws InvalidJsonException {
+  private static List<TopicEvent> parseEvents(Request request, Fields fields) {
     UnaryOperator<Event> tracer = TraceHeaders.of(fields, request.headers()).newMapper();
     return TransactionParser.parseEvents(fields, request.body(), request.bodyLengthBytes()).stream()
         .map(parsed -> new TopicEvent(parsed.topic(), tracer.apply(parsed.event())))
@@ -165,7 +160,7 @@ public final class TransactionRoutes {
   }
 
   private ServiceResult<CommittedTransaction> execute(
-      Request request, Fields fields, TransactionRequest transaction) throws InvalidJsonException {
+      Request request, Fields fields, TransactionRequest transaction) {
     Permissions permissions = request.permissions();
     PublishAndCommit service = services.publishAndCommit(permissions, request.memory().request());
     boolean commitsOffsets =
@@ -202,7 +197,7 @@ public final class TransactionRoutes {
     return service.publish(transaction);
   }
 
-  private static List<Lease> parseLeases(Fields fields) throws InvalidJsonException {
+  private static List<Lease> parseLeases(Fields fields) {
     List<Lease> leases = new ArrayList<>();
     for (String text : fields.oneOrMoreTexts("accept")) {
       leases.add(
@@ -226,7 +221,7 @@ public final class TransactionRoutes {
 
   record TransactionListJson(List<OpenTransactionJson> transactions, Optional<String> nextCursor) {}
 
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     DescribeTransactions service = services.describeTransactions(request.permissions());
     Fields fields = request.fields(Set.of("cluster", "limit", "cursor"));
     PageRequest requested = PAGING.parse(fields);
@@ -254,7 +249,7 @@ public final class TransactionRoutes {
     return Reply.json(200, new TransactionListJson(page.items(), PAGING.nextCursor(page)));
   }
 
-  private Reply abort(Request request) throws InvalidJsonException, ProblemException {
+  private Reply abort(Request request) {
     ServingCluster cluster =
         orProblem(
             services
@@ -266,7 +261,7 @@ public final class TransactionRoutes {
     return Reply.noContent();
   }
 
-  private Reply deleteIds(Request request) throws InvalidJsonException, ProblemException {
+  private Reply deleteIds(Request request) {
     Fields fields = request.fields(Set.of("cluster", "name", "prefix", "idle_ms"));
     boolean isPrefix = fields.has("prefix");
     if (isPrefix == fields.has("name")) {

@@ -3,6 +3,7 @@ package io.ottla.http.json;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,18 +57,17 @@ public final class JsonTree {
    *
    * @param knownFields the allowed top-level fields
    * @param memory is charged for the objects before they are created
-   * @throws InvalidJsonException if the body is malformed or has an unknown or duplicate field, or
-   *     if memory is lacking
+   * @throws ServiceException if the body is malformed or has an unknown or duplicate field, or if
+   *     memory is lacking
    */
   public static Map<String, @Nullable Object> readObject(
-      byte[] body, int lengthBytes, KnownFields knownFields, MemoryReservation memory)
-      throws InvalidJsonException {
+      byte[] body, int lengthBytes, KnownFields knownFields, MemoryReservation memory) {
     if (lengthBytes > UNRESERVED_BODY_BYTES) {
       reserve(memory, (long) Character.BYTES * lengthBytes);
     }
     int from = Json.byteOrderMarkLength(body, lengthBytes);
     if (!Utf8.isValid(body, from, lengthBytes)) {
-      throw InvalidJsonException.body("The body is not valid UTF-8.");
+      throw new ServiceException(ErrorCode.INVALID_REQUEST, "The body is not valid UTF-8.");
     }
     try (JsonParser parser = Json.parser(body, from, lengthBytes)) {
       JsonToken firstToken = parser.nextToken();
@@ -75,20 +75,21 @@ public final class JsonTree {
         return Map.of();
       }
       if (firstToken != JsonToken.START_OBJECT) {
-        throw InvalidJsonException.body("The body must be a JSON object.");
+        throw new ServiceException(ErrorCode.INVALID_REQUEST, "The body must be a JSON object.");
       }
       Map<String, @Nullable Object> members =
           new JsonTree(parser, knownFields, memory).readFields();
       if (parser.nextToken() != null) {
-        throw InvalidJsonException.body("Unexpected content after the JSON object.");
+        throw new ServiceException(
+            ErrorCode.INVALID_REQUEST, "Unexpected content after the JSON object.");
       }
       return members;
     } catch (JacksonException | IllegalStateException e) {
-      throw new InvalidJsonException(Json.parseError(e));
+      throw Json.parseError(e).exception();
     }
   }
 
-  private Map<String, @Nullable Object> readFields() throws InvalidJsonException {
+  private Map<String, @Nullable Object> readFields() {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
@@ -96,7 +97,7 @@ public final class JsonTree {
         throw knownFields.unknownField("", name);
       }
       if (fields.containsKey(name)) {
-        throw InvalidJsonException.duplicateField(name);
+        throw KnownFields.duplicateField(name);
       }
       fields.put(
           name,
@@ -109,7 +110,7 @@ public final class JsonTree {
     return fields;
   }
 
-  private List<@Nullable Object> readArray(String arrayName) throws InvalidJsonException {
+  private List<@Nullable Object> readArray(String arrayName) {
     List<@Nullable Object> elements = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       boolean isObject = parser.currentToken() == JsonToken.START_OBJECT;
@@ -119,13 +120,13 @@ public final class JsonTree {
   }
 
   /** Reads a nested object. Its field names are validated later, by the code that uses it. */
-  private Map<String, @Nullable Object> readMembers(String path) throws InvalidJsonException {
+  private Map<String, @Nullable Object> readMembers(String path) {
     countValue();
     Map<String, @Nullable Object> members = new LinkedHashMap<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       if (members.containsKey(name)) {
-        throw InvalidJsonException.duplicateField(path + "." + ServiceError.abbreviate(name));
+        throw KnownFields.duplicateField(path + "." + ServiceError.abbreviate(name));
       }
       parser.nextToken();
       members.put(name, readScalar());
@@ -133,7 +134,7 @@ public final class JsonTree {
     return members;
   }
 
-  private @Nullable Object readScalar() throws InvalidJsonException {
+  private @Nullable Object readScalar() {
     countValue();
     return switch (parser.currentToken()) {
       case START_OBJECT, START_ARRAY -> {
@@ -149,23 +150,25 @@ public final class JsonTree {
     };
   }
 
-  private void countValue() throws InvalidJsonException {
+  private void countValue() {
     if (++valueCount > MAX_VALUES) {
-      throw InvalidJsonException.body("The body has more than " + MAX_VALUES + " values.");
+      throw new ServiceException(
+          ErrorCode.INVALID_REQUEST, "The body has more than " + MAX_VALUES + " values.");
     }
     if (valueCount % VALUES_PER_RESERVATION == 0) {
       reserve(memory, (long) VALUES_PER_RESERVATION * VALUE_BYTES);
     }
   }
 
-  private static void reserve(MemoryReservation memory, long bytes) throws InvalidJsonException {
+  private static void reserve(MemoryReservation memory, long bytes) {
     if (memory.tryReserve(bytes)) {
       return;
     }
     throw memory.wouldExceedCapacity(bytes)
-        ? InvalidJsonException.body("The body has more values than this client has memory for.")
-        : new InvalidJsonException(
-            ServiceError.of(ErrorCode.OVERLOADED, "the memory for requests is exhausted")
-                .retrySoon());
+        ? new ServiceException(
+            ErrorCode.INVALID_REQUEST, "The body has more values than this client has memory for.")
+        : ServiceError.of(ErrorCode.OVERLOADED, "the memory for requests is exhausted")
+            .retrySoon()
+            .exception();
   }
 }

@@ -1,6 +1,7 @@
 package io.ottla.http.json;
 
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ public final class KeyPointer {
    *
    * @param field the name of the request field, for error messages
    */
-  public static KeyPointer parse(String field, String text) throws InvalidJsonException {
+  public static KeyPointer parse(String field, String text) {
     if (INVALID_ESCAPE.matcher(text).find()) {
       throw invalid(field);
     }
@@ -61,9 +62,10 @@ public final class KeyPointer {
     return new KeyPointer(text, List.copyOf(steps));
   }
 
-  private static InvalidJsonException invalid(String field) {
-    return InvalidJsonException.field(
-        field, "\"" + field + "\" must be a JSON pointer, such as /user/id.");
+  private static ServiceException invalid(String field) {
+    return ServiceError.invalid(
+            field, "\"" + field + "\" must be a JSON pointer, such as /user/id.")
+        .exception();
   }
 
   /**
@@ -73,18 +75,18 @@ public final class KeyPointer {
    * @param keyOptional whether to return null instead of throwing if the pointer does not resolve
    *     to a string or number
    */
-  public @Nullable ByteBuffer extractKey(byte[] bytes, int from, int to, boolean keyOptional)
-      throws InvalidJsonException {
+  public @Nullable ByteBuffer extractKey(byte[] bytes, int from, int to, boolean keyOptional) {
     int position = find(bytes, from);
     if (position == NOT_FOUND) {
       if (keyOptional) {
         return null;
       }
-      throw InvalidJsonException.field(
-          "key",
-          "No key found at "
-              + ServiceError.abbreviate(text)
-              + " in this value. Use key_missing=null to publish it without a key.");
+      throw ServiceError.invalid(
+              "key",
+              "No key found at "
+                  + ServiceError.abbreviate(text)
+                  + " in this value. Use key_missing=null to publish it without a key.")
+          .exception();
     }
     byte first = bytes[position];
     if (first == '"') {
@@ -102,15 +104,16 @@ public final class KeyPointer {
     if (keyOptional) {
       return null;
     }
-    throw InvalidJsonException.field(
-        "key",
-        "The key at "
-            + ServiceError.abbreviate(text)
-            + " is neither a string nor a number. Use key_missing=null to publish the value"
-            + " without a key.");
+    throw ServiceError.invalid(
+            "key",
+            "The key at "
+                + ServiceError.abbreviate(text)
+                + " is neither a string nor a number. Use key_missing=null to publish the value"
+                + " without a key.")
+        .exception();
   }
 
-  private static ByteBuffer unescape(byte[] bytes, int from, int to) throws InvalidJsonException {
+  private static ByteBuffer unescape(byte[] bytes, int from, int to) {
     return ByteBuffer.wrap(Utf8.encode(Json.decodeString(bytes, from, to), "key"));
   }
 

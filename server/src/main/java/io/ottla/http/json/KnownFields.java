@@ -2,6 +2,7 @@ package io.ottla.http.json;
 
 import io.ottla.platform.result.NameSuggester;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -71,17 +72,23 @@ public final class KnownFields {
     return names.contains(name);
   }
 
+  /** Returns an exception for a field that occurs more than once. */
+  public static ServiceException duplicateField(String name) {
+    return ServiceError.invalid(name, "\"" + name + "\" is given twice.").exception();
+  }
+
   /**
    * Returns an exception for a field that is not allowed.
    *
    * @param path the path of the enclosing object, including the trailing separator; empty at the
    *     top level
    */
-  public InvalidJsonException unknownField(String path, String name) {
+  public ServiceException unknownField(String path, String name) {
     String displayName = path + ServiceError.abbreviate(name);
     String fieldHint = fieldHints.get(name);
     if (fieldHint != null) {
-      return InvalidJsonException.field(displayName, "\"" + displayName + "\" " + fieldHint + ".");
+      return ServiceError.invalid(displayName, "\"" + displayName + "\" " + fieldHint + ".")
+          .exception();
     }
     Set<String> sortedNames = new TreeSet<>(names);
     String suggestion =
@@ -93,8 +100,9 @@ public final class KnownFields {
         names.isEmpty()
             ? " This request takes no fields."
             : " Allowed fields: " + String.join(", ", sortedNames) + ".";
-    return InvalidJsonException.field(
-        displayName,
-        "Unknown field \"" + displayName + "\"." + suggestion + allowedFields + generalHint);
+    return ServiceError.invalid(
+            displayName,
+            "Unknown field \"" + displayName + "\"." + suggestion + allowedFields + generalHint)
+        .exception();
   }
 }

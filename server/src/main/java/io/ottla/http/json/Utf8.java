@@ -1,5 +1,7 @@
 package io.ottla.http.json;
 
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
@@ -70,9 +72,9 @@ public final class Utf8 {
    * Encodes text as UTF-8.
    *
    * @param field the name of the request field, for error messages
-   * @throws InvalidJsonException if the text contains an unpaired surrogate
+   * @throws ServiceException if the text contains an unpaired surrogate
    */
-  public static byte[] encode(String text, String field) throws InvalidJsonException {
+  public static byte[] encode(String text, String field) {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if (Character.isSurrogate(c)) {
@@ -81,8 +83,8 @@ public final class Utf8 {
                 && i + 1 < text.length()
                 && Character.isLowSurrogate(text.charAt(i + 1));
         if (!isPair) {
-          throw InvalidJsonException.field(
-              field, "\"" + field + "\" contains an unpaired surrogate.");
+          throw ServiceError.invalid(field, "\"" + field + "\" contains an unpaired surrogate.")
+              .exception();
         }
         i++;
       }

@@ -28,9 +28,6 @@ public record Problem(
     String detail,
     Optional<Boolean> mayBeAppended,
     Map<String, Object> attributes) {
-  /** The error for requests received during shutdown. */
-  public static final Problem STOPPING =
-      new Problem(503, "not_ready", true, "The server is stopping.", Map.of());
 
   private static final String RETRY_AFTER = "retry_after_seconds";
   private static final long NON_RETRIABLE_RETRY_AFTER_SECONDS = 60;
@@ -38,23 +35,18 @@ public record Problem(
   /** The key of the internal attribute that holds the forwarding target. It is never serialized. */
   private static final String FORWARD_TO = "";
 
-  /** Creates a problem without the {@code may_be_appended} member. */
-  public Problem(
-      int status, String code, boolean retriable, String detail, Map<String, Object> attributes) {
-    this(status, code, retriable, detail, Optional.empty(), attributes);
-  }
-
-  /** Returns a non-retriable problem without additional members. */
-  public static Problem of(int status, String code, String detail) {
-    return new Problem(status, code, false, detail, Map.of());
-  }
-
-  /** Converts a service error to a problem. */
+  /** Converts an error to its response document. */
   public static Problem of(ServiceError error) {
+    int status = statusOf(error.code());
     Map<String, Object> members = new LinkedHashMap<>();
-    error.attributes().forEach(errorDetail -> addDetail(members, errorDetail));
+    for (ErrorDetail errorDetail : error.attributes()) {
+      addDetail(members, errorDetail);
+      if (errorDetail instanceof ErrorDetail.HttpStatus(int specialStatus)) {
+        status = specialStatus;
+      }
+    }
     return new Problem(
-        statusOf(error.code()),
+        status,
         nameOf(error.code()),
         error.code().retriable(),
         error.detail(),
@@ -76,7 +68,7 @@ public record Problem(
       case ErrorDetail.ForwardToNode target -> members.put(FORWARD_TO, target);
       case ErrorDetail.Field(String name) -> members.put("field", name);
       case ErrorDetail.Index(int index) -> members.put("index", index);
-      case ErrorDetail.Line(int line) -> members.put("line", line);
+      case ErrorDetail.Line(long line) -> members.put("line", line);
       case ErrorDetail.Column(int column) -> members.put("column", column);
       case ErrorDetail.Pointer(String pointer) -> members.put("pointer", pointer);
       case ErrorDetail.Id(String id) -> members.put("id", id);
@@ -87,6 +79,11 @@ public record Problem(
       case ErrorDetail.EndOffset(long offset) -> members.put("end_offset", offset);
       case ErrorDetail.LastStableOffset(long offset) -> members.put("last_stable_offset", offset);
       case ErrorDetail.RetryAfter(int seconds) -> members.put(RETRY_AFTER, seconds);
+      case ErrorDetail.AllowedMethods(List<String> methods) -> members.put("allow", methods);
+      case ErrorDetail.Reasons(List<String> reasons) -> members.put("reasons", reasons);
+      case ErrorDetail.Isolated _ -> members.put("isolated", true);
+      case ErrorDetail.ConfluentCode(int code) -> members.put("error_code", code);
+      case ErrorDetail.HttpStatus _ -> {}
     }
   }
 
@@ -102,12 +99,9 @@ public record Problem(
    * set.
    */
   public Problem withDefaultMayBeAppended(boolean outcome) {
-    return mayBeAppended.isPresent() ? this : withMayBeAppended(outcome);
-  }
-
-  /** Returns a copy with {@code may_be_appended} set to {@code outcome}. */
-  public Problem withMayBeAppended(boolean outcome) {
-    return new Problem(status, code, retriable, detail, Optional.of(outcome), attributes);
+    return mayBeAppended.isPresent()
+        ? this
+        : new Problem(status, code, retriable, detail, Optional.of(outcome), attributes);
   }
 
   /** Returns the value of the {@code Retry-After} header in seconds, or 0 to omit the header. */
@@ -153,12 +147,26 @@ public record Problem(
   }
 
   /**
-   * Maps an error code to its HTTP status. The switch is exhaustive, so that a new code must be
-   * given a status here.
+   * Maps an error code to its HTTP status, which is that of its category unless HTTP defines one.
    */
   public static int statusOf(ErrorCode code) {
-    return switch (code.category()) {
+    return switch (code) {
+      case METHOD_NOT_ALLOWED -> 405;
+      case NOT_ACCEPTABLE -> 406;
+      case REQUEST_TIMEOUT -> 408;
+      case URI_TOO_LONG -> 414;
+      case UNSUPPORTED_MEDIA_TYPE, UNSUPPORTED_ENCODING -> 415;
+      case HEADERS_TOO_LARGE -> 431;
+      case UNSUPPORTED_TRANSFER_ENCODING -> 501;
+      case HTTP_VERSION_NOT_SUPPORTED -> 505;
+      default -> statusOf(code.category());
+    };
+  }
+
+  private static int statusOf(ErrorCode.Category category) {
+    return switch (category) {
       case MALFORMED -> 400;
+      case NOT_AUTHENTICATED -> 401;
       case NOT_PERMITTED -> 403;
       case NOT_FOUND -> 404;
       case CONFLICT -> 409;
@@ -166,7 +174,7 @@ public record Problem(
       case TOO_LARGE -> 413;
       case UNPROCESSABLE -> 422;
       case LIMIT_REACHED -> 429;
-      case CORRUPTION -> 500;
+      case CORRUPTION, INTERNAL -> 500;
       case UNAVAILABLE -> 503;
       case NO_DISK_SPACE -> 507;
     };

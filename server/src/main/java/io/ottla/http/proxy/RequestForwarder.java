@@ -3,8 +3,6 @@ package io.ottla.http.proxy;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.membership.ControllerQuorum;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.MonitoredClient;
@@ -12,6 +10,10 @@ import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.ReplyWriter;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -120,23 +122,20 @@ public final class RequestForwarder implements AutoCloseable {
   }
 
   /** Returns the retriable error for a request that no leader is available to handle. */
-  public static Problem noLeader() {
+  public static ServiceError noLeader() {
     return noLeader("a leader election is in progress, or the leader is unreachable");
   }
 
-  private static Problem noLeader(String reason) {
-    return new Problem(
-        503,
-        "no_leader",
-        true,
-        "No node can handle this request right now: " + reason + ".",
-        Map.of("retry_after_seconds", 1));
+  private static ServiceError noLeader(String reason) {
+    return ServiceError.of(
+            ErrorCode.NO_LEADER, "No node can handle this request right now: " + reason + ".")
+        .retrySoon();
   }
 
   /**
    * Forwards a request and copies the response to the client. Blocks until the response ends.
    *
-   * @throws ProblemException if no node responded, in which case nothing was written to the client
+   * @throws ServiceException if no node responded, in which case nothing was written to the client
    */
   public void forward(
       RequestHead head,
@@ -144,7 +143,7 @@ public final class RequestForwarder implements AutoCloseable {
       ForwardingTarget target,
       MonitoredClient client,
       ReplyWriter writer)
-      throws ProblemException, InterruptedException {
+      throws InterruptedException {
     byte @Nullable [] bufferedBody =
         target.body().isPresent()
             ? Arrays.copyOf(target.body().get().array(), target.body().get().limit())
@@ -246,17 +245,16 @@ public final class RequestForwarder implements AutoCloseable {
         : Optional.of(response);
   }
 
-  private static ProblemException outcomeUnknown(MonitoredClient client, boolean sent) {
-    Problem problem =
-        new Problem(
-            503,
-            "not_committed",
-            true,
+  private static ServiceException outcomeUnknown(MonitoredClient client, boolean sent) {
+    ServiceError error =
+        ServiceError.of(
+            ErrorCode.NOT_COMMITTED,
             "The request was forwarded to another node, which did not respond. Its outcome is"
-                + " unknown.",
-            Map.of());
-    return new ProblemException(
-        client.isProduce() ? problem.withDefaultMayBeAppended(sent) : problem);
+                + " unknown.");
+    if (!client.isProduce()) {
+      return error.exception();
+    }
+    return (sent ? error.possiblyAppended() : error.notAppended()).exception();
   }
 
   private static boolean hasTimeLeft(long startNanos) {
@@ -269,8 +267,7 @@ public final class RequestForwarder implements AutoCloseable {
   }
 
   /** Reads and returns the body if it is small, or returns null if it must be streamed. */
-  private static byte @Nullable [] tryBufferBody(StreamingRequestBody body)
-      throws ProblemException {
+  private static byte @Nullable [] tryBufferBody(StreamingRequestBody body) {
     if (!buffersBody(body)) {
       return null;
     }
@@ -285,7 +282,7 @@ public final class RequestForwarder implements AutoCloseable {
 
   /** Returns a connection to the target node, waiting for one to become available if necessary. */
   private Upstream connect(MonitoredClient client, Supplier<OptionalInt> node, long startNanos)
-      throws ProblemException, InterruptedException {
+      throws InterruptedException {
     while (true) {
       OptionalInt targetNode = node.get();
       try { // The target may now be this node, which is contacted like any other.
@@ -297,8 +294,8 @@ public final class RequestForwarder implements AutoCloseable {
         if (!hasTimeLeft(startNanos) && nodes.quorum().controllerId().isPresent()) {
           counts.recordFailure();
           String cause = LeaderCallException.describe(e);
-          throw new ProblemException(
-              noLeader("cannot connect to node " + targetNode.orElseThrow() + ": " + cause));
+          throw noLeader("cannot connect to node " + targetNode.orElseThrow() + ": " + cause)
+              .exception();
         }
       }
       backOffOrFail(startNanos);
@@ -322,18 +319,18 @@ public final class RequestForwarder implements AutoCloseable {
     return upstream;
   }
 
-  private void backOffOrFail(long startNanos) throws ProblemException, InterruptedException {
+  private void backOffOrFail(long startNanos) throws InterruptedException {
     if (!hasTimeLeft(startNanos)) {
       counts.recordFailure();
-      Problem problem =
+      ServiceError error =
           nodes.quorum().isControllerReachable()
               ? noLeader()
               : noLeader(ControllerQuorum.NO_CONTROLLER_MESSAGE);
       if (nodes.quorum().freshness().isIsolated()) {
         // The request had no effect, so the client may send it to another node.
-        throw new ProblemException(problem.with("isolated", true));
+        throw error.with(new ErrorDetail.Isolated()).exception();
       }
-      throw new ProblemException(problem);
+      throw error.exception();
     }
     TimeUnit.MILLISECONDS.sleep(RETRY_BACKOFF_MS);
   }

@@ -1,11 +1,11 @@
 package io.ottla.http.proxy;
 
 import io.ottla.cluster.membership.PeerTransport;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.platform.http.OutboundConnection;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.rpc.PeerConnection;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -160,7 +160,7 @@ final class Upstream implements AutoCloseable {
         out.write(buffer, 0, bytesRead);
         out.flush(); // The first pass sends only the headers.
       }
-    } catch (ProblemException e) {
+    } catch (ServiceException e) {
       // HttpCore would otherwise send the last chunk, and the node would see a complete body.
       close();
       throw new IOException("the client disconnected or sent a malformed body", e);

@@ -1,7 +1,5 @@
 package io.ottla.http.routing;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.response.Reply;
@@ -22,17 +20,11 @@ final class ChargedHandlers {
   }
 
   private static Reply handle(RequestHandler handler, Request request, Permission required)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+      throws InterruptedException {
     Claimant claimant =
         required instanceof Permission.None
             ? Claimant.UNAUTHENTICATED
             : request.permissions().claimant();
-    try {
-      return claimant.call(() -> handler.handle(request));
-    } catch (InvalidJsonException | ProblemException | InterruptedException | RuntimeException e) {
-      throw e;
-    } catch (Exception e) {
-      throw new IllegalStateException("a handler threw an exception that it does not declare", e);
-    }
+    return claimant.call(() -> handler.handle(request));
   }
 }

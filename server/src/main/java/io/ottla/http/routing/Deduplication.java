@@ -1,8 +1,9 @@
 package io.ottla.http.routing;
 
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.List;
 import java.util.Map;
 
@@ -41,7 +42,7 @@ public enum Deduplication {
    * Handlers reject unknown fields in the body.
    */
   public static void rejectUnsupported(
-      Route route, RequestHeaders headers, Map<String, String> query) throws InvalidJsonException {
+      Route route, RequestHeaders headers, Map<String, String> query) {
     if (route.handlers().containsKey(MediaType.ANY)) {
       return; // the headers are a third party's, and are not addressed to this API
     }
@@ -62,13 +63,14 @@ public enum Deduplication {
     }
   }
 
-  private static InvalidJsonException unsupported(Route route, String name) {
+  private static ServiceException unsupported(Route route, String name) {
     String advice = "This route does not deduplicate requests.";
     if (route.deduplication().contains(IDEMPOTENCY_KEY)) {
       advice = "Use the Idempotency-Key header.";
     } else if (route.deduplication().contains(ID)) {
       advice = "Use the field \"id\".";
     }
-    return InvalidJsonException.field(name, "\"" + name + "\" is not supported here. " + advice);
+    return ServiceError.invalid(name, "\"" + name + "\" is not supported here. " + advice)
+        .exception();
   }
 }

@@ -1,7 +1,6 @@
 package io.ottla.http.routing;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.memory.MemoryReservation;
@@ -72,7 +71,7 @@ public record Request(
   }
 
   /** Returns the sender's {@code client_id} and address, which describe it as a group member. */
-  public MemberClient memberClient(Fields fields) throws InvalidJsonException {
+  public MemberClient memberClient(Fields fields) {
     Optional<String> id = fields.text("client_id");
     if (id.isPresent() && !Names.isLabel(id.get())) {
       throw fields.invalid("client_id", "must have 1 to 249 printable characters");
@@ -94,22 +93,22 @@ public record Request(
    * Parses the fields of the query string and the JSON body, rejecting names that are not in {@code
    * knownFields}.
    */
-  public Fields fields(Set<String> knownFields) throws InvalidJsonException {
+  public Fields fields(Set<String> knownFields) {
     return fields(KnownFields.of(knownFields));
   }
 
   /** Parses the fields of the query string and the JSON body, rejecting unknown names. */
-  public Fields fields(KnownFields knownFields) throws InvalidJsonException {
+  public Fields fields(KnownFields knownFields) {
     return Fields.read(query, body, bodyLengthBytes, knownFields, memory.request());
   }
 
   /** Parses the fields of the JSON body only, rejecting unknown names. */
-  public Fields bodyFields(KnownFields knownFields) throws InvalidJsonException {
+  public Fields bodyFields(KnownFields knownFields) {
     return Fields.read(Map.of(), body, bodyLengthBytes, knownFields, memory.request());
   }
 
   /** Parses the fields of the query string only, rejecting unknown names. */
-  public Fields queryFields(KnownFields knownFields) throws InvalidJsonException {
+  public Fields queryFields(KnownFields knownFields) {
     return Fields.ofUntyped(query, knownFields);
   }
 

@@ -1,10 +1,8 @@
 package io.ottla.http.routing;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 
 /**
@@ -16,21 +14,19 @@ public interface RequestHandler {
   /**
    * Handles a request whose body has been read completely. May block.
    *
-   * @throws InvalidJsonException if the body or a parameter is invalid
-   * @throws ProblemException to respond with any other error
+   * @throws ServiceException to reject the request
    */
-  Reply handle(Request request) throws InvalidJsonException, ProblemException, InterruptedException;
+  Reply handle(Request request) throws InterruptedException;
 
   /**
    * Returns the value of a successful service result.
    *
-   * @throws ProblemException if the result is an error
+   * @throws ServiceException if the result is an error
    */
-  static <T> T orProblem(ServiceResult<T> result) throws ProblemException {
+  static <T> T orProblem(ServiceResult<T> result) {
     return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T>(ServiceError error) ->
-          throw new ProblemException(Problem.of(error));
+      case ServiceResult.Rejected<T>(ServiceError error) -> throw error.exception();
     };
   }
 }

@@ -1,7 +1,6 @@
 package io.ottla.http.routing;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.SlowClientMonitor;
@@ -211,16 +210,16 @@ public record Route(
     }
 
     @Override
-    public Reply handle(Request request)
-        throws InvalidJsonException, ProblemException, InterruptedException {
-      try (var _ = permits.tryAcquire(PERMIT_TIMEOUT).orElseThrow(ProblemException::overloaded)) {
+    public Reply handle(Request request) throws InterruptedException {
+      try (var _ =
+          permits.tryAcquire(PERMIT_TIMEOUT).orElseThrow(HttpErrors.OVERLOADED::exception)) {
         Reply reply = handler.handle(request);
         if (reply instanceof Reply.Buffered buffered) {
           MemoryReservation memory = request.memory().response();
           buffered.body().trim();
           if (!memory.ensureReserved(
               buffered.body().heapBytes(), SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT)) {
-            throw ProblemException.overloaded();
+            throw HttpErrors.OVERLOADED.exception();
           }
         }
         return reply;

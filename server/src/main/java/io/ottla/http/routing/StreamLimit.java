@@ -1,6 +1,6 @@
 package io.ottla.http.routing;
 
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ServiceException;
 
 /** Lets a handler count its request against the server's limits on concurrent streams. */
 @FunctionalInterface
@@ -12,7 +12,7 @@ public interface StreamLimit {
    * Counts the request as a stream until it completes. Must be called at most once, before the
    * stream is opened.
    *
-   * @throws ProblemException with status 429 if a limit has been reached
+   * @throws ServiceException with status 429 if a limit has been reached
    */
-  void beginStream() throws ProblemException;
+  void beginStream();
 }

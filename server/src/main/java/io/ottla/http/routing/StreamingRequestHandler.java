@@ -1,7 +1,5 @@
 package io.ottla.http.routing;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.response.Reply;
 
@@ -13,6 +11,5 @@ public interface StreamingRequestHandler {
   /**
    * Handles a request. The content must be read from {@code body}; {@link Request#body} is empty.
    */
-  Reply handle(Request request, StreamingRequestBody body)
-      throws InvalidJsonException, ProblemException, InterruptedException;
+  Reply handle(Request request, StreamingRequestBody body) throws InterruptedException;
 }

@@ -1,11 +1,11 @@
 package io.ottla.http.security;
 
-import io.ottla.http.problem.Problem;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authentication.ClientSubnet;
 import io.ottla.security.authentication.PerOwnerLimiter;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * address. IPv6 addresses are counted per subnet. Thread-safe.
  */
 public final class AddressQuotas {
-  private final String errorCode;
+  private final ErrorCode errorCode;
   private final String resourceName;
   private final AddressLimit limit;
   private final PerOwnerLimiter<ClientSubnet> counts = new PerOwnerLimiter<>();
@@ -21,10 +21,10 @@ public final class AddressQuotas {
   /**
    * Creates an instance with all counts at zero.
    *
-   * @param errorCode the error code if the quota is exceeded, such as {@code too_many_connections}
+   * @param errorCode the error code if the quota is exceeded
    * @param resourceName the plural name of the resource, such as {@code connections}
    */
-  public AddressQuotas(String errorCode, String resourceName, AddressLimit limit) {
+  public AddressQuotas(ErrorCode errorCode, String resourceName, AddressLimit limit) {
     this.errorCode = errorCode;
     this.resourceName = resourceName;
     this.limit = limit;
@@ -49,16 +49,10 @@ public final class AddressQuotas {
   }
 
   /** Returns the 429 error for a client whose address has exhausted its quota. */
-  public Problem quotaExceeded() {
-    return new Problem(
-        429,
+  public ServiceError quotaExceeded() {
+    return ServiceError.of(
         errorCode,
-        true,
-        "The limit of "
-            + limit.max()
-            + " "
-            + resourceName
-            + " per client address has been reached.",
-        Map.of());
+        "The limit of %d %s per client address has been reached."
+            .formatted(limit.max(), resourceName));
   }
 }

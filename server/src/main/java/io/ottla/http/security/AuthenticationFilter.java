@@ -1,7 +1,6 @@
 package io.ottla.http.security;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import com.google.common.primitives.Ints;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.connection.CloseConnectionException;
@@ -9,6 +8,10 @@ import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
 import io.ottla.security.authentication.PerOwnerLimiter;
@@ -79,12 +82,12 @@ public final class AuthenticationFilter implements AutoCloseable {
    *
    * @param urlToken the {@code access_token} parameter. It takes precedence over the header, in
    *     which a browser may send credentials that it has cached
-   * @throws ProblemException with status 401 if the credentials are missing or invalid, 429 if the
+   * @throws ServiceException with status 401 if the credentials are missing or invalid, 429 if the
    *     principal has exceeded a quota, or 503 if this node is isolated and cannot verify the token
    */
   public Principal authenticate(
       Route route, RequestHeaders headers, Optional<String> urlToken, MonitoredClient client)
-      throws ProblemException, InterruptedException {
+      throws InterruptedException {
     Optional<String> credentials = urlToken.or(() -> Credentials.of(headers));
     Session session =
         credentials.isPresent()
@@ -138,7 +141,7 @@ public final class AuthenticationFilter implements AutoCloseable {
 
   private Session authenticateToken(
       String credentials, Route route, RequestHeaders headers, MonitoredClient client)
-      throws ProblemException, InterruptedException {
+      throws InterruptedException {
     boolean isForIsolatedNodes = route.servedBy() == Route.ServedBy.ANY_NODE_EVEN_IF_ISOLATED;
     boolean needsCurrentTokens = !isForIsolatedNodes || !route.method().equals("GET");
     Principal principal = authenticators.authenticate(credentials).orElse(null);
@@ -160,25 +163,22 @@ public final class AuthenticationFilter implements AutoCloseable {
         () -> authenticators.isStillValid(principal) && !authenticators.mayBeRevoked(principal));
   }
 
-  private static ProblemException cannotVerify(RequestHeaders headers) {
+  private static ServiceException cannotVerify(RequestHeaders headers) {
     if (headers.list("Accept").contains("text/event-stream")) {
       // A browser reopens an event stream after a closed connection, but not after an error status.
       throw new CloseConnectionException("This node is isolated.");
     }
-    return new ProblemException(
-        new Problem(
-            503,
-            "not_ready",
-            true,
+    return ServiceError.of(
+            ErrorCode.NOT_READY,
             "This node is isolated from the other nodes, so it cannot verify tokens. Use another"
                 + " node. GET /node shows which ones it can reach. To recover the controller quorum"
                 + " from here, use a new token that you create on this machine with ottla token"
-                + " create --token-file FILE.",
-            Map.of("isolated", true)));
+                + " create --token-file FILE.")
+        .with(new ErrorDetail.Isolated())
+        .exception();
   }
 
-  private Session authenticateCertificate(MonitoredClient client)
-      throws ProblemException, InterruptedException {
+  private Session authenticateCertificate(MonitoredClient client) throws InterruptedException {
     List<X509Certificate> chain = client.connection().certificates();
     if (chain.isEmpty()) {
       throw unauthenticated(
@@ -198,14 +198,10 @@ public final class AuthenticationFilter implements AutoCloseable {
     return new Session(principal.get(), () -> authenticators.authenticate(chain).equals(principal));
   }
 
-  private static ProblemException rateLimited(String detail, Duration retryAfter) {
-    return new ProblemException(
-        new Problem(
-            429,
-            "rate_limited",
-            true,
-            detail,
-            Map.of("retry_after_seconds", retryAfter.plusMillis(999).toSeconds())));
+  private static ServiceException rateLimited(String detail, Duration retryAfter) {
+    return ServiceError.of(ErrorCode.RATE_LIMITED, detail)
+        .retryAfterSeconds(Ints.saturatedCast(retryAfter.plusMillis(999).toSeconds()))
+        .exception();
   }
 
   private Duration failureDelay(MonitoredClient client) {
@@ -214,22 +210,20 @@ public final class AuthenticationFilter implements AutoCloseable {
         .recordFailure(client.connection().address().getAddress());
   }
 
-  private static ProblemException unauthenticated(String detail) {
-    return new ProblemException(Problem.of(401, "unauthenticated", detail));
+  private static ServiceException unauthenticated(String detail) {
+    return new ServiceException(ErrorCode.UNAUTHENTICATED, detail);
   }
 
   /** Returns the 403 error for a principal that lacks the required permission. */
-  public static ProblemException forbidden(Principal principal, Permission required) {
-    return new ProblemException(
-        Problem.of(
-            403,
-            "forbidden",
-            principal.permissions().isEmpty()
-                ? principal.name() + " is authenticated but has no permissions."
-                : principal.name()
-                    + " does not have the required permission: "
-                    + required.text()
-                    + "."));
+  public static ServiceException forbidden(Principal principal, Permission required) {
+    return new ServiceException(
+        ErrorCode.FORBIDDEN,
+        principal.permissions().isEmpty()
+            ? principal.name() + " is authenticated but has no permissions."
+            : principal.name()
+                + " does not have the required permission: "
+                + required.text()
+                + ".");
   }
 
   /**

@@ -2,9 +2,8 @@ package io.ottla.http.server;
 
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.handler.registry.RegistryErrors;
-import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.proxy.ForwardingTarget;
 import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.routing.Deduplication;
@@ -39,7 +38,10 @@ import io.ottla.http.wire.response.StreamBody;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.result.Done;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authentication.Principal;
@@ -64,8 +66,6 @@ import org.slf4j.LoggerFactory;
  */
 final class Dispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
-  private static final Problem INTERNAL_ERROR =
-      Problem.of(500, "internal_error", "Internal server error. See the server log for details.");
 
   /** Restricts routes that declare no permission to administrators. */
   private static final Permission DEFAULT_PERMISSION =
@@ -210,8 +210,7 @@ final class Dispatcher {
   }
 
   /** Returns a request's likely principal; see {@link AuthenticationFilter#identify}. */
-  Optional<Principal> identify(RequestHead request, MonitoredClient client)
-      throws ProblemException {
+  Optional<Principal> identify(RequestHead request, MonitoredClient client) {
     String urlToken = request.parseQuery().get("access_token");
     return authFilter.identify(request.headers(), Optional.ofNullable(urlToken), client);
   }
@@ -240,8 +239,8 @@ final class Dispatcher {
         router.forward(request, exchange.body, target, client, exchange.writer, stopping);
         return;
       }
-    } catch (ProblemException e) {
-      reply = NodeRouter.errorReply(e.problem(), client);
+    } catch (ServiceException e) {
+      reply = NodeRouter.errorReply(e.error(), client);
     }
     if (reply instanceof Reply.Buffered buffered && !exchange.writer.reserve(buffered)) {
       reply = withoutBody(buffered, exchange);
@@ -259,8 +258,8 @@ final class Dispatcher {
     String detail =
         "There is not enough memory to send the response."
             + (isSafe ? "" : " The request was processed, with status " + discarded.status() + ".");
-    Problem problem = new Problem(503, "overloaded", true, detail, Map.of());
-    return RequestErrors.toReply(problem, exchange.client.isProduce(), true)
+    ServiceError error = ServiceError.of(ErrorCode.OVERLOADED, detail);
+    return RequestErrors.toReply(error, exchange.client.isProduce(), true)
         .withHeaders(exchange.corsHeaders);
   }
 
@@ -319,10 +318,10 @@ final class Dispatcher {
   }
 
   /** Responds with an error to a request that cannot be routed, and ends an HTTP/1.x connection. */
-  void reject(Problem problem, MonitoredClient client, ReplyWriter writer) {
+  void reject(ServiceError error, MonitoredClient client, ReplyWriter writer) {
     inFlight.incrementAndGet();
     try {
-      Reply.Buffered reply = RequestErrors.toReply(problem, client.isProduce(), false);
+      Reply.Buffered reply = RequestErrors.toReply(error, client.isProduce(), false);
       counts.recordResponse(null, reply);
       writer.closeAfterResponse();
       writer.send(reply);
@@ -397,22 +396,22 @@ final class Dispatcher {
           request.target().path());
     }
 
-    private void reserveHead() throws ProblemException {
+    private void reserveHead() {
       if (headBytes > HeadMemory.UNTRACKED_BYTES
           && !memory.request().reserve(headBytes, HeadMemory.TIMEOUT)) {
-        throw ProblemException.overloaded();
+        throw HttpErrors.OVERLOADED.exception();
       }
     }
 
     /**
      * Reserves the memory of a connection to the controller, which anyone can make this node open.
      */
-    private void reserveForwarding(Optional<Principal> sender) throws ProblemException {
+    private void reserveForwarding(Optional<Principal> sender) {
       if (sender.isPresent()) {
         setOwner(sender.get());
       }
       if (!memory.request().reserve(RequestForwarder.UPSTREAM_BYTES, HeadMemory.TIMEOUT)) {
-        throw ProblemException.overloaded();
+        throw HttpErrors.OVERLOADED.exception();
       }
     }
 
@@ -420,7 +419,7 @@ final class Dispatcher {
      * Charges the request and its connection to the principal's owner. Nothing else ends their
      * unauthenticated state.
      */
-    private void setOwner(Principal authenticated) throws ProblemException {
+    private void setOwner(Principal authenticated) {
       principal = authenticated;
       Claimant owner = authenticated.permissions().claimant();
       if (owner.equals(Claimant.UNAUTHENTICATED)) {
@@ -429,7 +428,7 @@ final class Dispatcher {
       permit.assignTo(owner);
       client.connection().setOwner(owner);
       if (!memory.assignTo(owner)) {
-        throw ProblemException.overloaded();
+        throw HttpErrors.OVERLOADED.exception();
       }
     }
 
@@ -466,8 +465,8 @@ final class Dispatcher {
           client.connection().isForwarded()
               ? hostCheck.corsOrigin(request.host(), headers)
               : hostCheck.check(request.host(), headers, request.isIngest());
-    } catch (ProblemException e) {
-      return RequestErrors.toReply(e.problem(), client.isProduce(), false);
+    } catch (ServiceException e) {
+      return RequestErrors.toReply(e.error(), client.isProduce(), false);
     }
     corsOrigin.ifPresent(origin -> exchange.corsHeaders = CrossOrigin.headers(origin, headers));
     Reply reply = exchange.audit.call(() -> route(request, client, exchange));
@@ -519,22 +518,21 @@ final class Dispatcher {
 
       handlerStarted = true;
       return invoke(bodyHandler, parsed, body);
-    } catch (ProblemException e) {
-      return RequestErrors.toReply(e.problem(), isProduce, handlerStarted);
-    } catch (InvalidJsonException e) {
-      return RequestErrors.toReply(Problem.of(e.error()), isProduce, handlerStarted);
+    } catch (ServiceException e) {
+      return RequestErrors.toReply(e.error(), isProduce, handlerStarted);
+
     } catch (InterruptedException e) {
-      return RequestErrors.toReply(Problem.STOPPING, isProduce, handlerStarted);
+      return RequestErrors.toReply(HttpErrors.STOPPING, isProduce, handlerStarted);
     } catch (CloseConnectionException e) {
       throw e;
     } catch (RuntimeException | Error e) {
       LOG.error("request failed: path={}", RequestErrors.sanitize(request.target().path()), e);
-      return RequestErrors.toReply(INTERNAL_ERROR, isProduce, handlerStarted);
+      return RequestErrors.toReply(HttpErrors.INTERNAL, isProduce, handlerStarted);
     }
   }
 
   /** Rejects the requests of other sites' pages that only this route must not serve. */
-  private void checkSite(Route route, RequestHead request) throws ProblemException {
+  private void checkSite(Route route, RequestHead request) {
     RequestHeaders headers = request.headers();
     if (!route.isSafe()) {
       hostCheck.checkUnsafeRequest(headers);
@@ -552,7 +550,7 @@ final class Dispatcher {
   }
 
   private static Reply invoke(BodyHandler bodyHandler, Request request, StreamingRequestBody body)
-      throws ProblemException, InvalidJsonException, InterruptedException {
+      throws InterruptedException {
     return switch (bodyHandler) {
       case BodyHandler.Buffered(RequestHandler handler, int _) -> handler.handle(request);
       case BodyHandler.Streaming(StreamingRequestHandler handler) -> handler.handle(request, body);
@@ -561,8 +559,7 @@ final class Dispatcher {
 
   /** Returns the query parameters, without a token. Handlers therefore cannot log or echo it. */
   private Map<String, String> authorizeAndParseQuery(
-      Route route, RequestHead request, Exchange exchange)
-      throws ProblemException, InterruptedException {
+      Route route, RequestHead request, Exchange exchange) throws InterruptedException {
     if (!route.acceptsTokenInUrl()) {
       authorize(route, request.headers(), Optional.empty(), exchange);
       return request.parseQuery();
@@ -579,7 +576,7 @@ final class Dispatcher {
    */
   private void authorize(
       Route route, RequestHeaders headers, Optional<String> urlToken, Exchange exchange)
-      throws ProblemException, InterruptedException {
+      throws InterruptedException {
     Permission required = route.permission().orElse(DEFAULT_PERMISSION);
     if (required instanceof Permission.None) {
       return;
@@ -597,7 +594,7 @@ final class Dispatcher {
 
   /** Selects the handler for the body's media type and sets up decompression. */
   private static BodyHandler selectHandler(
-      Route route, RequestHeaders headers, StreamingRequestBody body) throws ProblemException {
+      Route route, RequestHeaders headers, StreamingRequestBody body) {
     Map<MediaType, BodyHandler> handlers = route.handlers();
     if (!body.exists() && handlers.size() == 1) {
       return handlers.values().iterator().next();
@@ -607,9 +604,8 @@ final class Dispatcher {
       StreamingRequestBody.Coding coding = StreamingRequestBody.codingOf(headers);
       if (route.isAnonymous() && coding != StreamingRequestBody.Coding.IDENTITY) {
         // A decoder would let anyone occupy much memory by sending a few bytes.
-        throw new ProblemException(
-            Problem.of(
-                415, "unsupported_encoding", "This route does not accept a Content-Encoding."));
+        throw new ServiceException(
+            ErrorCode.UNSUPPORTED_ENCODING, "This route does not accept a Content-Encoding.");
       }
       body.setEncoding(coding);
     }

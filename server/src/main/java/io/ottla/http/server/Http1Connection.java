@@ -1,13 +1,14 @@
 package io.ottla.http.server;
 
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.HeadMemory;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceError;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.concurrent.TimeoutException;
@@ -174,12 +175,12 @@ final class Http1Connection extends HttpConnection {
         unfinished = head;
         dispatcher.slowClients().beginReceive(head, getBeginNanoTime());
       }
-      Problem problem = head.check(headSizeBytes(headerCount));
-      if (problem != null) {
+      ServiceError error = head.check(headSizeBytes(headerCount));
+      if (error != null) {
         head.onRejected();
         badMessage(
             new HttpException.RuntimeException(
-                problem.status(), problem.detail(), new ProblemException(problem)));
+                Problem.statusOf(error.code()), error.detail(), error.exception()));
       } else if (!client.isOpen()) {
         head.close(); // the connection was closed concurrently
       }
@@ -198,15 +199,15 @@ final class Http1Connection extends HttpConnection {
                     EvictableClient.of(
                         () -> Duration.ofNanos(System.nanoTime() - startNanos), client::close)));
     private final AtomicBoolean isWakingParser = new AtomicBoolean();
-    private volatile @Nullable Problem expiry;
+    private volatile @Nullable ServiceError expiry;
     private volatile @Nullable Long rejectedAtNanos;
 
     /** Returns the error that ends the request, if any. May wait for memory. */
-    @Nullable Problem check(long sizeBytes) {
+    @Nullable ServiceError check(long sizeBytes) {
       boolean hasMemory =
           sizeBytes <= HeadMemory.UNTRACKED_BYTES
               || memory.ensureReserved(sizeBytes, HeadMemory.TIMEOUT);
-      return hasMemory ? expiry : ProblemException.overloaded().problem();
+      return hasMemory ? expiry : HttpErrors.OVERLOADED;
     }
 
     void onRejected() {
@@ -223,8 +224,8 @@ final class Http1Connection extends HttpConnection {
     }
 
     @Override
-    public void expire(Problem problem) {
-      expiry = problem;
+    public void expire(ServiceError error) {
+      expiry = error;
       if (isWakingParser.compareAndSet(false, true)) {
         Thread.ofVirtual().name("request-timeout").start(this::wakeParser);
       }

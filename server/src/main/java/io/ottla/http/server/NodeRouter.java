@@ -1,8 +1,6 @@
 package io.ottla.http.server;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.proxy.ForwardingTarget;
 import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.routing.Route;
@@ -15,6 +13,8 @@ import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.ReplyWriter;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -109,7 +109,7 @@ final class NodeRouter {
     try {
       return !(routes.find(request) instanceof Match.Found(Route route, List<String> _))
           || route.servedBy() != Route.ServedBy.CONTROLLER;
-    } catch (ProblemException e) {
+    } catch (ServiceException e) {
       return true; // any node can reject an invalid path
     }
   }
@@ -117,7 +117,7 @@ final class NodeRouter {
   /**
    * Forwards a request to the controller and copies the response.
    *
-   * @throws ProblemException if no node responded, in which case nothing was written to the client
+   * @throws ServiceException if no node responded, in which case nothing was written to the client
    */
   void forwardToController(
       RequestHead request,
@@ -125,7 +125,7 @@ final class NodeRouter {
       MonitoredClient client,
       ReplyWriter writer,
       boolean isStopping)
-      throws ProblemException, InterruptedException {
+      throws InterruptedException {
     RequestForwarder currentForwarder = requireForwarder(request, client, isStopping);
     currentForwarder.forward(request, body, currentForwarder.controllerTarget(), client, writer);
   }
@@ -142,15 +142,15 @@ final class NodeRouter {
       MonitoredClient client,
       ReplyWriter writer,
       boolean isStopping)
-      throws ProblemException, InterruptedException {
+      throws InterruptedException {
     requireForwarder(request, client, isStopping).forward(request, body, target, client, writer);
   }
 
   private RequestForwarder requireForwarder(
-      RequestHead request, MonitoredClient client, boolean isStopping) throws ProblemException {
+      RequestHead request, MonitoredClient client, boolean isStopping) {
     RequestForwarder currentForwarder = forwarder;
     if (currentForwarder == null || isStopping || client.connection().isForwarded()) {
-      throw new ProblemException(RequestForwarder.noLeader());
+      throw RequestForwarder.noLeader().exception();
     }
     hostCheck.check(request.host(), request.headers(), request.isIngest());
     return currentForwarder;
@@ -160,8 +160,8 @@ final class NodeRouter {
    * Returns the error response for a request that was neither handled locally nor forwarded
    * successfully.
    */
-  static Reply errorReply(Problem problem, MonitoredClient client) {
-    Reply reply = RequestErrors.toReply(problem, client.isProduce(), false);
+  static Reply errorReply(ServiceError error, MonitoredClient client) {
+    Reply reply = RequestErrors.toReply(error, client.isProduce(), false);
     return client.connection().isForwarded()
         ? reply.withHeader(ForwardedResponse.NOT_LEADER_HEADER, "true")
         : reply;

@@ -1,7 +1,6 @@
 package io.ottla.http.server;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.wire.connection.ClientConnection;
@@ -11,6 +10,9 @@ import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.ConnectionSlots;
 import io.ottla.platform.memory.EvictableClient;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -35,14 +37,11 @@ final class OpenConnections implements AutoCloseable {
   private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
   private static final Duration EVICTION_INTERVAL = Duration.ofMillis(250);
 
-  private static final Problem OWNER_LIMIT =
-      new Problem(
-          429,
-          "too_many_connections",
-          true,
+  private static final ServiceError OWNER_LIMIT =
+      ServiceError.of(
+          ErrorCode.TOO_MANY_CONNECTIONS,
           "This owner uses its whole share of the server's connections. Close idle connections, or"
-              + " raise limits.connections.",
-          Map.of());
+              + " raise limits.connections.");
 
   private final AddressQuotas addressQuotas;
   private final ConnectionSlots slots;
@@ -56,7 +55,8 @@ final class OpenConnections implements AutoCloseable {
 
   private OpenConnections(ConnectionSlots slots, AddressLimit addressLimit) {
     this.slots = slots;
-    this.addressQuotas = new AddressQuotas("too_many_connections", "connections", addressLimit);
+    this.addressQuotas =
+        new AddressQuotas(ErrorCode.TOO_MANY_CONNECTIONS, "connections", addressLimit);
     this.evictionTask =
         RecurringTask.onDemand(
             "connection-eviction", EVICTION_INTERVAL, () -> RecurringTask.repeatIf(evictExcess()));
@@ -127,17 +127,18 @@ final class OpenConnections implements AutoCloseable {
    * @param rejection the 429 or 503 to respond with if the request exceeds a limit
    * @param slot null if the request is rejected, or another node has forwarded it
    */
-  record Permit(@Nullable Problem rejection, ConnectionSlots.@Nullable Slot slot, Runnable release)
+  record Permit(
+      @Nullable ServiceError rejection, ConnectionSlots.@Nullable Slot slot, Runnable release)
       implements AutoCloseable {
     /**
      * Charges the request's slot to an owner. A connection stays with the owner of its latest
      * authenticated request.
      *
-     * @throws ProblemException with status 429 if that owner has too many
+     * @throws ServiceException with status 429 if that owner has too many
      */
-    void assignTo(Claimant owner) throws ProblemException {
+    void assignTo(Claimant owner) {
       if (slot != null && !slot.tryAssignTo(owner)) {
-        throw new ProblemException(OWNER_LIMIT);
+        throw OWNER_LIMIT.exception();
       }
     }
 
@@ -181,7 +182,7 @@ final class OpenConnections implements AutoCloseable {
     ConnectionSlots.Slot slot =
         slots.tryAcquire(sender, EvictableClient.of(() -> Duration.ZERO, client::disconnect));
     if (slot == null) {
-      return reject(slots.isFull() ? ProblemException.overloaded().problem() : OWNER_LIMIT);
+      return reject(slots.isFull() ? HttpErrors.OVERLOADED : OWNER_LIMIT);
     }
     if (!addressQuotas.tryAcquire(connection.address())) {
       slot.release();
@@ -205,11 +206,11 @@ final class OpenConnections implements AutoCloseable {
         });
   }
 
-  private Permit reject(Problem problem) {
+  private Permit reject(ServiceError error) {
     if (!rejections.tryAcquire()) {
       throw new CloseConnectionException("Too many requests are being rejected.");
     }
-    return new Permit(problem, null, rejections::release);
+    return new Permit(error, null, rejections::release);
   }
 
   @Override

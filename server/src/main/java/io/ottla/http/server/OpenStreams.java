@@ -1,7 +1,5 @@
 package io.ottla.http.server;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.wire.connection.MonitoredClient;
@@ -9,6 +7,8 @@ import io.ottla.http.wire.response.StreamBody;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.FairShare;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.net.SocketAddress;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +20,6 @@ import java.util.concurrent.Semaphore;
  * streams cannot use up all connections. Thread-safe.
  */
 final class OpenStreams {
-  private static final String ERROR_CODE = "too_many_streams";
 
   /** The smallest limit of which every owner's percentage is at least one stream. */
   private static final int MIN_DIVISIBLE = 4;
@@ -47,19 +46,19 @@ final class OpenStreams {
     this.maxStreams = maxStreams;
     this.permits = new Semaphore(maxStreams);
     this.owned = new MemoryPool(Math.max(MIN_DIVISIBLE, maxStreams));
-    this.addressQuotas = new AddressQuotas(ERROR_CODE, "streams", addressLimit);
+    this.addressQuotas = new AddressQuotas(ErrorCode.TOO_MANY_STREAMS, "streams", addressLimit);
   }
 
   /**
    * Acquires a stream permit for a client. {@link #release} must be called when the request
    * completes.
    *
-   * @throws ProblemException with status 429 if a limit has been reached
+   * @throws ServiceException with status 429 if a limit has been reached
    */
-  void acquire(MonitoredClient client, Claimant owner) throws ProblemException {
+  void acquire(MonitoredClient client, Claimant owner) {
     SocketAddress address = client.connection().address();
     if (!addressQuotas.tryAcquire(address)) {
-      throw new ProblemException(addressQuotas.quotaExceeded());
+      throw addressQuotas.quotaExceeded().exception();
     }
     if (!permits.tryAcquire()) {
       addressQuotas.release(address);
@@ -74,9 +73,9 @@ final class OpenStreams {
     clients.put(client, share);
   }
 
-  private ProblemException limitReached(String prefix) {
+  private ServiceException limitReached(String prefix) {
     String detail = prefix + maxStreams + " concurrent streams.";
-    return new ProblemException(new Problem(429, ERROR_CODE, true, detail, Map.of()));
+    return new ServiceException(ErrorCode.TOO_MANY_STREAMS, detail);
   }
 
   /** Releases the client's permit, if it holds one. */

@@ -1,7 +1,7 @@
 package io.ottla.http.server;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import static org.eclipse.jetty.http2.ErrorCode.NO_ERROR;
+
 import io.ottla.http.wire.body.RequestContent;
 import io.ottla.http.wire.connection.ClientMemory;
 import io.ottla.http.wire.connection.CloseConnectionException;
@@ -11,13 +11,16 @@ import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ReplyWriter;
 import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
 import org.eclipse.jetty.http.HttpStatus;
-import org.eclipse.jetty.http2.ErrorCode;
 import org.eclipse.jetty.http2.HTTP2Connection;
 import org.eclipse.jetty.http2.api.Stream;
 import org.eclipse.jetty.http2.frames.ResetFrame;
@@ -42,18 +45,20 @@ final class RequestAdapter extends Handler.Abstract {
   /** A request retains its headers, each of which occupies far more memory than a short line. */
   private static final int MAX_HEADERS = 200;
 
-  private static final Problem TOO_MANY_HEADERS =
-      Problem.of(431, "headers_too_large", "A request may have " + MAX_HEADERS + " headers.");
+  private static final ServiceError TOO_MANY_HEADERS =
+      ServiceError.of(
+          ErrorCode.HEADERS_TOO_LARGE, "A request may have " + MAX_HEADERS + " headers.");
 
   /** The name of the connector that serves only incoming webhooks. */
   static final String INGEST_CONNECTOR = "ingest";
 
-  private static final Problem ONLY_INGEST =
-      Problem.of(404, "route_not_found", "This port serves only POST /ingest/{name}.");
+  private static final ServiceError ONLY_INGEST =
+      ServiceError.of(ErrorCode.ROUTE_NOT_FOUND, "This port serves only POST /ingest/{name}.");
 
   private static final Logger LOG = LoggerFactory.getLogger(RequestAdapter.class);
-  private static final Problem TLS_REQUIRED =
-      Problem.of(400, "tls_required", "This port requires TLS. Use https:// instead of http://.");
+  private static final ServiceError TLS_REQUIRED =
+      ServiceError.of(
+          ErrorCode.TLS_REQUIRED, "This port requires TLS. Use https:// instead of http://.");
 
   /** The paths that Jetty substitutes for one that it could not parse. */
   private static final Set<String> UNKNOWN_PATHS = Set.of("/badMessage", "/badRequest");
@@ -78,7 +83,7 @@ final class RequestAdapter extends Handler.Abstract {
   boolean handleError(Request request, Response response, Callback callback) {
     Object cause = request.getAttribute(ErrorHandler.ERROR_EXCEPTION);
     if (cause instanceof HttpException rejection) {
-      respond(request, response, callback, toProblem(rejection));
+      respond(request, response, callback, toError(rejection));
     } else {
       LOG.debug("request failed before it was handled: cause={}", cause);
       callback.failed(new AbortException());
@@ -92,7 +97,7 @@ final class RequestAdapter extends Handler.Abstract {
    * @param rejection the error to respond with, or null to process the request
    */
   private void respond(
-      Request request, Response response, Callback callback, @Nullable Problem rejection) {
+      Request request, Response response, Callback callback, @Nullable ServiceError rejection) {
     MonitoredClient client = new MonitoredClient(request, mayProduce(request));
     var memory =
         new ClientMemory(client, dispatcher.requestPool(), dispatcher.slowClients().responsePool());
@@ -107,17 +112,21 @@ final class RequestAdapter extends Handler.Abstract {
       } else {
         client.listenForFailures();
         try (RequestContent content = new RequestContent(request, client.receiveTimer())) {
+          boolean isAccepted = false;
           try {
             head = RequestHead.of(request);
             checkConnection(request, permit, writer);
             checkPort(request, head);
+            isAccepted = true;
+          } catch (ServiceException e) {
+            dispatcher.reject(e.error(), client, writer);
+            dispatcher.drain(content, memory);
+          }
+          if (isAccepted) {
             dispatcher.handle(
-                head,
+                Objects.requireNonNull(head),
                 new Dispatcher.Transport(
                     client, content, writer, memory, permit, headSizeBytes(request)));
-          } catch (ProblemException e) {
-            dispatcher.reject(e.problem(), client, writer);
-            dispatcher.drain(content, memory);
           }
           if (writer.isComplete() && !content.isComplete()) {
             declineRestOfBody(request);
@@ -151,7 +160,7 @@ final class RequestAdapter extends Handler.Abstract {
               .identify(RequestHead.of(request), client)
               .map(principal -> principal.permissions().claimant())
               .orElse(Claimant.UNAUTHENTICATED);
-    } catch (ProblemException e) {
+    } catch (ServiceException e) {
       return Claimant.UNAUTHENTICATED; // the request will be rejected
     }
   }
@@ -173,17 +182,16 @@ final class RequestAdapter extends Handler.Abstract {
   }
 
   /** Throws if the request or its connection exceeds a limit, or lacks TLS. */
-  private void checkConnection(Request request, OpenConnections.Permit permit, ReplyWriter writer)
-      throws ProblemException {
+  private void checkConnection(Request request, OpenConnections.Permit permit, ReplyWriter writer) {
     if (permit.rejection() != null) {
-      throw new ProblemException(permit.rejection());
+      throw permit.rejection().exception();
     }
     if (request.getHeaders().size() > MAX_HEADERS) {
-      throw new ProblemException(TOO_MANY_HEADERS);
+      throw TOO_MANY_HEADERS.exception();
     }
     if (request.getConnectionMetaData().getConnection() instanceof Http1Connection http1) {
       if (requiresTls && !http1.isSecure() && !http1.client().isForwarded()) {
-        throw new ProblemException(TLS_REQUIRED);
+        throw TLS_REQUIRED.exception();
       }
       if (http1.hasLargeBuffers()) {
         writer.closeAfterResponse();
@@ -194,9 +202,9 @@ final class RequestAdapter extends Handler.Abstract {
   /**
    * Throws if the request's port does not serve its path. The route table gets the same raw path.
    */
-  private static void checkPort(Request request, RequestHead head) throws ProblemException {
+  private static void checkPort(Request request, RequestHead head) {
     if (isOnIngestPort(request) && !head.isIngest()) {
-      throw new ProblemException(ONLY_INGEST);
+      throw ONLY_INGEST.exception();
     }
   }
 
@@ -208,7 +216,7 @@ final class RequestAdapter extends Handler.Abstract {
     if (request.getConnectionMetaData().getConnection() instanceof HTTP2Connection http2) {
       Stream stream = http2.getSession().getStream(Integer.parseInt(request.getId()));
       if (stream != null) {
-        stream.reset(new ResetFrame(stream.getId(), ErrorCode.NO_ERROR.code), Callback.NOOP);
+        stream.reset(new ResetFrame(stream.getId(), NO_ERROR.code), Callback.NOOP);
       }
     }
   }
@@ -230,36 +238,35 @@ final class RequestAdapter extends Handler.Abstract {
     return lowerCase.startsWith("/events") || lowerCase.startsWith("/transaction");
   }
 
-  private static Problem toProblem(HttpException rejection) {
+  private static ServiceError toError(HttpException rejection) {
     if (rejection instanceof Throwable failure
-        && failure.getCause() instanceof ProblemException e) {
-      return e.problem();
+        && failure.getCause() instanceof ServiceException e) {
+      return e.error();
     }
     String limit = MAX_HEAD_BYTES / 1024 + " KiB";
     return switch (rejection.getCode()) {
       case HttpStatus.URI_TOO_LONG_414 ->
-          Problem.of(
-              414,
-              "uri_too_long",
+          ServiceError.of(
+              ErrorCode.URI_TOO_LONG,
               "The URL exceeds the limit of " + limit + ". Send the parameters in a JSON body.");
       case HttpStatus.REQUEST_HEADER_FIELDS_TOO_LARGE_431 ->
-          Problem.of(
-              431, "headers_too_large", "The URL and headers exceed the limit of " + limit + ".");
+          ServiceError.of(
+              ErrorCode.HEADERS_TOO_LARGE,
+              "The URL and headers exceed the limit of " + limit + ".");
       case HttpStatus.EXPECTATION_FAILED_417 ->
-          Problem.of(417, "bad_request", "Only \"Expect: 100-continue\" is supported.");
+          ServiceError.of(ErrorCode.BAD_REQUEST, "Only \"Expect: 100-continue\" is supported.")
+              .with(new ErrorDetail.HttpStatus(417));
       case HttpStatus.UPGRADE_REQUIRED_426, HttpStatus.HTTP_VERSION_NOT_SUPPORTED_505 ->
-          Problem.of(
-              505,
-              "http_version_not_supported",
+          ServiceError.of(
+              ErrorCode.HTTP_VERSION_NOT_SUPPORTED,
               "The request line must end with HTTP/1.1 or HTTP/1.0, and a space in a URL must be"
                   + " encoded as %20. HTTP/2 requires TLS.");
       default -> {
         String reason =
             Objects.requireNonNullElse(
                 rejection.getReason(), HttpStatus.getMessage(rejection.getCode()));
-        yield Problem.of(
-            400,
-            "bad_request",
+        yield ServiceError.of(
+            ErrorCode.BAD_REQUEST,
             "The request is not valid HTTP: " + RequestErrors.sanitize(reason) + ".");
       }
     };

@@ -1,30 +1,34 @@
 package io.ottla.http.server;
 
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.server.RouteTable.Match;
 import io.ottla.http.wire.connection.CloseConnectionException;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /** Builds the error responses of the dispatcher. */
 final class RequestErrors {
   private static final int MAX_PRINTED_CHARS = 200;
-  private static final Problem STARTING =
-      new Problem(503, "not_ready", true, "The server is starting.", Map.of());
+  private static final ServiceError STARTING =
+      ServiceError.of(ErrorCode.NOT_READY, "The server is starting.");
 
   private RequestErrors() {}
 
   /**
-   * Returns the response for a problem. For a produce request, {@code may_be_appended} defaults to
-   * false if the handler had not started or rejected the request with a 4xx status, and to unknown
-   * otherwise.
+   * Translates a rejection to its response. For a produce request, {@code may_be_appended} defaults
+   * to false if the handler had not started or rejected the request with a 4xx status, and to
+   * unknown otherwise.
    */
-  static Reply.Buffered toReply(Problem problem, boolean isProduce, boolean handlerStarted) {
+  static Reply.Buffered toReply(ServiceError error, boolean isProduce, boolean handlerStarted) {
+    Problem problem = Problem.of(error);
     if (!isProduce) {
       return Reply.problem(problem);
     }
@@ -43,43 +47,39 @@ final class RequestErrors {
   }
 
   /** Proxies may drop such a body (RFC 9110, 9.3.5), so it must never select what is deleted. */
-  static void rejectBodyOfDelete(RequestHead request, int bodyBytes) throws ProblemException {
+  static void rejectBodyOfDelete(RequestHead request, int bodyBytes) {
     if (bodyBytes > 0 && request.method().equals("DELETE")) {
-      throw new ProblemException(
-          Problem.of(
-              400, "bad_request", "A DELETE request must not have a body. Use query parameters."));
+      throw new ServiceException(
+          ErrorCode.BAD_REQUEST, "A DELETE request must not have a body. Use query parameters.");
     }
   }
 
-  static ProblemException notServing(RequestHeaders headers, boolean isStopping) {
+  static ServiceException notServing(RequestHeaders headers, boolean isStopping) {
     if (headers.list("Accept").contains("text/event-stream")) {
       // A browser reopens an event stream after a closed connection, but not after an error status.
       throw new CloseConnectionException("The server is starting or stopping.");
     }
-    return new ProblemException(isStopping ? Problem.STOPPING : STARTING);
+    return (isStopping ? HttpErrors.STOPPING : STARTING).exception();
   }
 
-  static Match.Found requireRoute(Match match, RequestHead request) throws ProblemException {
+  static Match.Found requireRoute(Match match, RequestHead request) {
     return switch (match) {
       case Match.Found found -> found;
       case Match.MethodNotAllowed(List<String> allow) ->
-          throw new ProblemException(
-              Problem.of(
-                      405,
-                      "method_not_allowed",
-                      "%s is not allowed for this path. Allowed methods: %s."
-                          .formatted(request.method(), String.join(", ", allow)))
-                  .with("allow", allow));
+          throw ServiceError.of(
+                  ErrorCode.METHOD_NOT_ALLOWED,
+                  "%s is not allowed for this path. Allowed methods: %s."
+                      .formatted(request.method(), String.join(", ", allow)))
+              .with(new ErrorDetail.AllowedMethods(allow))
+              .exception();
       case Match.NotFound(Optional<String> suggestion) ->
-          throw new ProblemException(
-              Problem.of(
-                  404,
-                  "route_not_found",
-                  "No route matches "
-                      + sanitize(request.target().path())
-                      + suggestion
-                          .map(path -> ". Did you mean " + path + "?")
-                          .orElseGet(() -> missingRouteHint(request.target().path()))));
+          throw new ServiceException(
+              ErrorCode.ROUTE_NOT_FOUND,
+              "No route matches "
+                  + sanitize(request.target().path())
+                  + suggestion
+                      .map(path -> ". Did you mean " + path + "?")
+                      .orElseGet(() -> missingRouteHint(request.target().path())));
     };
   }
 

@@ -1,10 +1,10 @@
 package io.ottla.http.server;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -77,7 +77,7 @@ public final class RouteTable {
   /**
    * Looks up the route for a request. A request for {@code /} that accepts HTML gets the console.
    */
-  Match find(RequestHead request) throws ProblemException {
+  Match find(RequestHead request) {
     String path = request.target().path();
     boolean isForConsole = path.equals("/") && acceptsHtml(request);
     return find(request.method(), isForConsole ? CONSOLE : path);
@@ -91,7 +91,7 @@ public final class RouteTable {
    * Looks up a percent-encoded path. HEAD matches the GET of a safe route. OPTIONS yields the
    * path's allowed methods, or those of all routes if the path is {@code *} or {@code /}.
    */
-  Match find(String method, String rawPath) throws ProblemException {
+  Match find(String method, String rawPath) {
     Map<String, Route> routesByPath = staticRoutes.get(method);
     Route route = routesByPath == null ? null : routesByPath.get(rawPath);
     if (route != null) {
@@ -163,19 +163,18 @@ public final class RouteTable {
     return parameters;
   }
 
-  private static List<String> decodeSegments(String rawPath) throws ProblemException {
+  private static List<String> decodeSegments(String rawPath) {
     List<String> segments = new ArrayList<>();
     if (rawPath.startsWith("/")) {
       for (String segment : rawPath.substring(1).split("/", -1)) {
         String decoded = PercentEncoding.decode(segment, false);
         if (decoded == null) {
-          throw new ProblemException(
-              Problem.of(400, "bad_request", "The path is not valid percent-encoded UTF-8."));
+          throw new ServiceException(
+              ErrorCode.BAD_REQUEST, "The path is not valid percent-encoded UTF-8.");
         }
         if (DOT_SEGMENT.matcher(decoded).find()) {
-          throw new ProblemException(
-              Problem.of(
-                  400, "bad_request", "The path must not contain \".\" or \"..\" as a segment."));
+          throw new ServiceException(
+              ErrorCode.BAD_REQUEST, "The path must not contain \".\" or \"..\" as a segment.");
         }
         segments.add(decoded);
       }

@@ -1,8 +1,6 @@
 package io.ottla.http.server;
 
 import io.ottla.cluster.api.SafeMode;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.platform.result.ServiceError;
@@ -83,10 +81,10 @@ final class SafeModeRoutes {
     };
   }
 
-  private static void requireOff(SafeMode safeMode) throws ProblemException {
+  private static void requireOff(SafeMode safeMode) {
     Optional<ServiceError> error = safeMode.error();
     if (error.isPresent()) {
-      throw new ProblemException(Problem.of(error.get()));
+      throw error.get().exception();
     }
   }
 }

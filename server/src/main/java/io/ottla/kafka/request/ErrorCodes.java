@@ -72,6 +72,36 @@ public final class ErrorCodes {
           RECOVERY_REJECTED,
           BROKER_NOT_FOUND ->
           Errors.BROKER_NOT_AVAILABLE;
+      // Only the HTTP API has these codes.
+      case BAD_REQUEST,
+          HTTP_VERSION_NOT_SUPPORTED,
+          URI_TOO_LONG,
+          HEADERS_TOO_LARGE,
+          ROUTE_NOT_FOUND,
+          METHOD_NOT_ALLOWED,
+          NOT_ACCEPTABLE,
+          UNSUPPORTED_MEDIA_TYPE,
+          UNSUPPORTED_ENCODING,
+          UNSUPPORTED_TRANSFER_ENCODING,
+          INVALID_DEFLATE,
+          INVALID_GZIP,
+          INVALID_ZSTD,
+          BODY_INCOMPLETE,
+          BODY_TOO_LARGE,
+          REQUEST_TIMEOUT,
+          TLS_REQUIRED,
+          UNAUTHENTICATED,
+          INVALID_SIGNATURE,
+          FORBIDDEN_ORIGIN,
+          RATE_LIMITED,
+          TOO_MANY_CONNECTIONS,
+          TOO_MANY_STREAMS,
+          TOKEN_NOT_FOUND,
+          TOKEN_EXISTS,
+          REVOCATION_INCOMPLETE,
+          SETTING_INHERITED,
+          INTERNAL_ERROR ->
+          Errors.UNKNOWN_SERVER_ERROR;
     };
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.platform.result;
 
-/** The reasons why a service can reject a request. */
+/** The reasons why a request can be rejected. */
 public enum ErrorCode {
   INVALID_REQUEST(Category.MALFORMED, false),
   FORBIDDEN(Category.NOT_PERMITTED, false),
@@ -123,12 +123,55 @@ public enum ErrorCode {
   RESTORE_FAILED(Category.CONFLICT, false),
   /** A backup cannot be deleted, because a cluster may depend on it. */
   BACKUP_IN_USE(Category.CONFLICT, false),
-  NOT_READY(Category.UNAVAILABLE, true);
+  NOT_READY(Category.UNAVAILABLE, true),
+
+  // Only in HTTP: the request line and the headers.
+  /** The request violates the HTTP protocol. */
+  BAD_REQUEST(Category.MALFORMED, false),
+  HTTP_VERSION_NOT_SUPPORTED(Category.MALFORMED, false),
+  URI_TOO_LONG(Category.TOO_LARGE, false),
+  HEADERS_TOO_LARGE(Category.TOO_LARGE, false),
+  ROUTE_NOT_FOUND(Category.NOT_FOUND, false),
+  METHOD_NOT_ALLOWED(Category.MALFORMED, false),
+  NOT_ACCEPTABLE(Category.MALFORMED, false),
+
+  // Only in HTTP: the body.
+  UNSUPPORTED_MEDIA_TYPE(Category.MALFORMED, false),
+  UNSUPPORTED_ENCODING(Category.MALFORMED, false),
+  UNSUPPORTED_TRANSFER_ENCODING(Category.MALFORMED, false),
+  INVALID_DEFLATE(Category.MALFORMED, false),
+  INVALID_GZIP(Category.MALFORMED, false),
+  INVALID_ZSTD(Category.MALFORMED, false),
+  BODY_INCOMPLETE(Category.MALFORMED, false),
+  BODY_TOO_LARGE(Category.TOO_LARGE, false),
+  /** The client took too long to send the request. */
+  REQUEST_TIMEOUT(Category.MALFORMED, false),
+
+  // Only in HTTP: security and limits.
+  TLS_REQUIRED(Category.MALFORMED, false),
+  UNAUTHENTICATED(Category.NOT_AUTHENTICATED, false),
+  /** A request to an incoming webhook fails its verification. */
+  INVALID_SIGNATURE(Category.NOT_AUTHENTICATED, false),
+  FORBIDDEN_ORIGIN(Category.NOT_PERMITTED, false),
+  RATE_LIMITED(Category.LIMIT_REACHED, true),
+  TOO_MANY_CONNECTIONS(Category.LIMIT_REACHED, true),
+  TOO_MANY_STREAMS(Category.LIMIT_REACHED, true),
+
+  // Only in HTTP: the handlers.
+  TOKEN_NOT_FOUND(Category.NOT_FOUND, false),
+  TOKEN_EXISTS(Category.CONFLICT, false),
+  /** A token is revoked, but some nodes have not stored the change. */
+  REVOCATION_INCOMPLETE(Category.UNAVAILABLE, true),
+  /** A subject of the schema registry has no value of its own for a setting. */
+  SETTING_INHERITED(Category.NOT_FOUND, false),
+  INTERNAL_ERROR(Category.INTERNAL, false);
 
   /** The classes of errors, for protocols that have a status as well as an error code. */
   public enum Category {
     /** The request is invalid in itself. */
     MALFORMED,
+    /** The request has no valid credentials. */
+    NOT_AUTHENTICATED,
     /** The principal may not make the request. */
     NOT_PERMITTED,
     /** An object that the request names does not exist. */
@@ -145,6 +188,8 @@ public enum ErrorCode {
     LIMIT_REACHED,
     /** Stored data is corrupt or missing. */
     CORRUPTION,
+    /** The server failed unexpectedly. */
+    INTERNAL,
     /** The server cannot handle the request at present. */
     UNAVAILABLE,
     /** Free disk space is below the reserve. */

@@ -14,7 +14,7 @@ public sealed interface ErrorDetail {
   record Index(int index) implements ErrorDetail {}
 
   /** The one-based line of the document that caused the error. */
-  record Line(int line) implements ErrorDetail {}
+  record Line(long line) implements ErrorDetail {}
 
   /** The one-based column, in code points, of the expression that caused the error. */
   record Column(int column) implements ErrorDetail {}
@@ -49,6 +49,21 @@ public sealed interface ErrorDetail {
 
   /** The number of seconds, at least 1, after which the same request may succeed. */
   record RetryAfter(int seconds) implements ErrorDetail {}
+
+  /** The HTTP methods that the request's path allows. */
+  record AllowedMethods(List<String> methods) implements ErrorDetail {}
+
+  /** Why the server is not ready. */
+  record Reasons(List<String> reasons) implements ErrorDetail {}
+
+  /** This node cannot reach the others. The request had no effect, so another node may get it. */
+  record Isolated() implements ErrorDetail {}
+
+  /** The error code of Confluent's schema registry, where it is more specific than Ottla's. */
+  record ConfluentCode(int code) implements ErrorDetail {}
+
+  /** The HTTP status, where it differs from the usual one of the error's code. */
+  record HttpStatus(int status) implements ErrorDetail {}
 
   /**
    * The request must be forwarded to another node. It had no local effect, except possibly

@@ -5,11 +5,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.RandomJson;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.state.metadata.Topic;
@@ -193,7 +193,7 @@ class EventJsonTest {
   }
 
   @Test
-  void parsesSameEventsAsJackson() throws InvalidJsonException {
+  void parsesSameEventsAsJackson() {
     Random random = seededRandom();
     for (int iteration = 0; iteration < ITERATIONS; iteration++) {
       List<RandomJson.ExpectedEvent> expected = new ArrayList<>();
@@ -211,7 +211,7 @@ class EventJsonTest {
   }
 
   @Test
-  void eventsRoundTripThroughParserAndWriter() throws InvalidJsonException {
+  void eventsRoundTripThroughParserAndWriter() {
     Random random = seededRandom();
     for (int iteration = 0; iteration < ITERATIONS; iteration++) {
       byte[] body = RandomJson.batch(random, new ArrayList<>()).getBytes(UTF_8);
@@ -255,7 +255,7 @@ class EventJsonTest {
         String text = new String(body, UTF_8).replaceAll("(?<=\\\\u)[dD][89a-fA-F]", "00");
         JsonNode tree = MAPPER.readTree(text);
         assertThat(parsed.request().topic()).isEqualTo(tree.get("topic").asString());
-      } catch (InvalidJsonException e) {
+      } catch (ServiceException e) {
         assertThat(e.error().detail()).endsWith(".");
       }
     }

@@ -5,10 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.group.model.StartFrom;
 import java.util.Map;
 import java.util.Set;
@@ -22,11 +22,11 @@ class FieldsTest {
 
   /** Reads one field. */
   private interface Getter {
-    Object get(Fields fields) throws InvalidJsonException;
+    Object get(Fields fields);
   }
 
   @Test
-  void readsSameValuesFromQueryAndBody() throws InvalidJsonException {
+  void readsSameValuesFromQueryAndBody() {
     Fields body = body("{\"text\":\"a\",\"number\":7,\"flag\":false,\"from\":\"latest\"}");
     Fields query = query(Map.of("text", "a", "number", "7", "flag", "false", "from", "latest"));
 
@@ -40,7 +40,7 @@ class FieldsTest {
   }
 
   @Test
-  void treatsNullAsAbsent() throws InvalidJsonException {
+  void treatsNullAsAbsent() {
     Fields fields =
         body("{\"text\":null,\"number\":null,\"flag\":null,\"from\":null,\"list\":null}");
 
@@ -131,7 +131,7 @@ class FieldsTest {
   }
 
   @Test
-  void parsesTimestamps() throws InvalidJsonException {
+  void parsesTimestamps() {
     assertThat(parseStartFrom("1732000000000")).isEqualTo(new StartFrom.At(1732000000000L));
     assertThat(parseStartFrom("2026-01-01T00:00:00Z")).isEqualTo(new StartFrom.At(1767225600000L));
     assertThat(parseStartFrom("2026-01-01T02:00:00+02:00"))
@@ -150,9 +150,9 @@ class FieldsTest {
   void rejectsBodyThatIsNotAnObject(String json) {
     byte[] bytes = json.getBytes(ISO_8859_1);
 
-    InvalidJsonException e =
+    ServiceException e =
         catchThrowableOfType(
-            InvalidJsonException.class,
+            ServiceException.class,
             () ->
                 Fields.read(
                     Map.of(),
@@ -170,12 +170,12 @@ class FieldsTest {
   void rejectsDeeplyNestedBody() {
     String deep = "{\"list\":" + "[".repeat(100_000);
 
-    InvalidJsonException e = catchThrowableOfType(InvalidJsonException.class, () -> readBody(deep));
+    ServiceException e = catchThrowableOfType(ServiceException.class, () -> readBody(deep));
 
     assertThat(e.error().detail()).contains("deeper");
   }
 
-  private static StartFrom parseStartFrom(String text) throws InvalidJsonException {
+  private static StartFrom parseStartFrom(String text) {
     return query(Map.of("from", text)).startFrom("from").orElseThrow();
   }
 
@@ -184,7 +184,7 @@ class FieldsTest {
   }
 
   private static void assertFieldError(String field, ThrowingCallable call) {
-    InvalidJsonException e = catchThrowableOfType(InvalidJsonException.class, call);
+    ServiceException e = catchThrowableOfType(ServiceException.class, call);
     assertThat(e).as(field).isNotNull();
     assertThat(e.error().attributes()).contains(new ErrorDetail.Field(field));
   }
@@ -192,12 +192,12 @@ class FieldsTest {
   private static Fields body(String json) {
     try {
       return readBody(json);
-    } catch (InvalidJsonException e) {
+    } catch (ServiceException e) {
       throw new AssertionError(e);
     }
   }
 
-  private static Fields readBody(String json) throws InvalidJsonException {
+  private static Fields readBody(String json) {
     byte[] bytes = json.getBytes(UTF_8);
     return Fields.read(
         Map.of(), bytes, bytes.length, KnownFields.of(FIELD_NAMES), MemoryReservation.unbounded());
@@ -207,7 +207,7 @@ class FieldsTest {
     try {
       return Fields.read(
           parameters, new byte[0], 0, KnownFields.of(FIELD_NAMES), MemoryReservation.unbounded());
-    } catch (InvalidJsonException e) {
+    } catch (ServiceException e) {
       throw new AssertionError(e);
     }
   }

@@ -7,15 +7,14 @@ import io.ottla.fuzz.FuzzInputs;
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
 import io.ottla.http.handler.manifest.ManifestFuzzTarget;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.BodyDecoderFuzzTargets;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +35,7 @@ public final class JsonFuzzTargets {
 
   /** Reads one field as one type. */
   private interface FieldReader {
-    Object read(Fields fields) throws InvalidJsonException;
+    Object read(Fields fields);
   }
 
   public static List<FuzzTarget> all() {
@@ -122,17 +121,16 @@ public final class JsonFuzzTargets {
 
   private static FuzzTarget target(String name, FuzzTarget.Parser parser, String... seeds) {
     return new FuzzTarget(name, new Bound(512, 1024), () -> FuzzInputs.texts(seeds), parser)
-        .rejectingWith(InvalidJsonException.class)
-        .rejectingWith(ProblemException.class);
+        .rejectingWith(ServiceException.class);
   }
 
-  private static boolean parseEvents(byte[] body) throws InvalidJsonException {
+  private static boolean parseEvents(byte[] body) {
     ProduceBody.Parsed parsed = ProduceBody.read(body, body.length, ProduceBody.RequestParams.NONE);
     ProduceBody.ProduceFields scanned = ProduceScanner.read(body, 0, body.length);
     if (scanned != null) {
       try {
         var _ = ProduceParser.read(body, 0, body.length);
-      } catch (InvalidJsonException e) {
+      } catch (ServiceException e) {
         throw new AssertionError("the fast path accepts a body that the parser rejects", e);
       }
     }
@@ -140,7 +138,7 @@ public final class JsonFuzzTargets {
   }
 
   /** Parses the items of a JSON array, or else a line of NDJSON. */
-  private static boolean parseLine(byte[] input, LineParser parser) throws InvalidJsonException {
+  private static boolean parseLine(byte[] input, LineParser parser) {
     if (JsonItems.isArray(input, input.length)) {
       return !JsonItems.read(input, input.length, parser, (_, _) -> false).isEmpty();
     }
@@ -150,14 +148,14 @@ public final class JsonFuzzTargets {
   }
 
   /** The input has two parts: the pointer to the key, and the line. */
-  private static boolean parseValueLine(byte[] input) throws InvalidJsonException {
+  private static boolean parseValueLine(byte[] input) {
     List<byte[]> parts = FuzzInputs.split(input, 2);
     return parseLine(
         parts.get(1),
         new ValueLine(KeyPointer.parse("key", new String(parts.get(0), UTF_8)), false, null));
   }
 
-  private static boolean parseTransaction(byte[] body) throws InvalidJsonException {
+  private static boolean parseTransaction(byte[] body) {
     return !TransactionParser.parseEvents(
             Fields.read(Map.of(), body, body.length, FIELDS, MemoryReservation.unbounded()),
             body,
@@ -165,14 +163,14 @@ public final class JsonFuzzTargets {
         .isEmpty();
   }
 
-  private static boolean parseCloudEvents(byte[] body) throws InvalidJsonException {
+  private static boolean parseCloudEvents(byte[] body) {
     return !new CloudEventsParser(body, body.length, true)
         .parseJson(JsonItems.isArray(body, body.length))
         .isEmpty();
   }
 
   /** The input has two parts: a header on each line, and the body. */
-  private static boolean parseBinaryCloudEvent(byte[] input) throws InvalidJsonException {
+  private static boolean parseBinaryCloudEvent(byte[] input) {
     List<byte[]> parts = FuzzInputs.split(input, 2);
     RequestHeaders headers = TestHeaders.of(FuzzInputs.headers(parts.get(0)));
     return new CloudEventsParser(parts.get(1), parts.get(1).length, true)
@@ -182,7 +180,7 @@ public final class JsonFuzzTargets {
   }
 
   /** The input has two parts: the query and the body. */
-  private static boolean readFields(byte[] input) throws InvalidJsonException, ProblemException {
+  private static boolean readFields(byte[] input) {
     List<byte[]> parts = FuzzInputs.split(input, 2);
     Fields fields =
         Fields.read(
@@ -210,7 +208,7 @@ public final class JsonFuzzTargets {
     for (FieldReader reader : readers) {
       try {
         var _ = reader.read(fields);
-      } catch (InvalidJsonException e) {
+      } catch (ServiceException e) {
         // A field has at most a few of these types.
       }
     }

@@ -2,7 +2,6 @@ package io.ottla.http.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;
 import java.util.Random;
 
@@ -16,7 +15,7 @@ final class LineSpeed {
 
   private LineSpeed() {}
 
-  public static void main(String[] args) throws InvalidJsonException {
+  public static void main(String[] args) {
     String[] values = new String[LINES];
     String[] events = new String[LINES];
     String[] keysLast = new String[LINES];
@@ -50,8 +49,7 @@ final class LineSpeed {
     }
   }
 
-  private static void measure(String name, LineParser parser, String[] lines)
-      throws InvalidJsonException {
+  private static void measure(String name, LineParser parser, String[] lines) {
     byte[] bytes = String.join("\n", lines).concat("\n").getBytes(UTF_8);
     long valueBytes = 0;
     long startNanos = System.nanoTime();

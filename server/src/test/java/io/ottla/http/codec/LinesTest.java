@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.RandomJson;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.nio.ByteBuffer;
@@ -80,7 +80,7 @@ class LinesTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void resolvesJsonPointerLikeJackson(long seed) throws InvalidJsonException {
+  void resolvesJsonPointerLikeJackson(long seed) {
     Random random = new Random(seed);
     int foundCount = 0;
     for (int i = 0; i < LINE_COUNT; i++) {
@@ -139,7 +139,7 @@ class LinesTest {
         "/0        | {\"0\":1}                           | 1",
         "''        | 12                                  | 12"
       })
-  void extractsKeyFromValue(String pointer, String line, String key) throws InvalidJsonException {
+  void extractsKeyFromValue(String pointer, String line, String key) {
     byte[] bytes = line.getBytes(UTF_8);
 
     Event event =
@@ -169,9 +169,8 @@ class LinesTest {
         "/a   | null",
         "/a   | {\"a\":\"\\ud800\"}"
       })
-  void rejectsLineWithoutValidKeyAtPointer(String pointer, String line)
-      throws InvalidJsonException {
-    InvalidJsonException exception = catchInvalid(KeyPointer.parse("key", pointer), line);
+  void rejectsLineWithoutValidKeyAtPointer(String pointer, String line) {
+    ServiceException exception = catchInvalid(KeyPointer.parse("key", pointer), line);
 
     assertThat(exception.error().attributes()).contains(new ErrorDetail.Field("key"));
   }
@@ -179,14 +178,14 @@ class LinesTest {
   @ParameterizedTest
   @ValueSource(strings = {"a", "a/b", "/~", "/~2", "/a~", "#/a"})
   void rejectsInvalidJsonPointer(String pointer) {
-    InvalidJsonException exception =
-        catchThrowableOfType(InvalidJsonException.class, () -> KeyPointer.parse("key", pointer));
+    ServiceException exception =
+        catchThrowableOfType(ServiceException.class, () -> KeyPointer.parse("key", pointer));
 
     assertThat(exception.error().attributes()).contains(new ErrorDetail.Field("key"));
   }
 
   @Test
-  void nullValueIsTombstone() throws InvalidJsonException {
+  void nullValueIsTombstone() {
     byte[] line = "null{\"key\":\"k\",\"value\":null}".getBytes(UTF_8);
 
     Event value = new ValueLine(null, /* keyOptional= */ false, null).parse(line, 0, 4);
@@ -213,9 +212,9 @@ class LinesTest {
   void describesErrorInInvalidLine(String line, String detail) {
     byte[] bytes = line.getBytes(UTF_8);
 
-    InvalidJsonException exception =
+    ServiceException exception =
         catchThrowableOfType(
-            InvalidJsonException.class, () -> new EventLine().parse(bytes, 0, bytes.length));
+            ServiceException.class, () -> new EventLine().parse(bytes, 0, bytes.length));
 
     assertThat(exception.error().detail()).contains(detail);
   }
@@ -232,10 +231,10 @@ class LinesTest {
     }
   }
 
-  private static InvalidJsonException catchInvalid(KeyPointer pointer, String text) {
+  private static ServiceException catchInvalid(KeyPointer pointer, String text) {
     byte[] line = text.getBytes(UTF_8);
     return catchThrowableOfType(
-        InvalidJsonException.class, () -> pointer.extractKey(line, 0, line.length, false));
+        ServiceException.class, () -> pointer.extractKey(line, 0, line.length, false));
   }
 
   private static String randomEvent(Random random) {
@@ -282,7 +281,7 @@ class LinesTest {
   private static Event parseOrNull(byte[] line, int from, int to) {
     try {
       return PARSER.parseFull(line, from, to);
-    } catch (InvalidJsonException e) {
+    } catch (ServiceException e) {
       return null;
     }
   }
@@ -290,7 +289,7 @@ class LinesTest {
   private static boolean isValueLine(byte[] line, int from, int to) {
     try {
       return new ValueLine(null, /* keyOptional= */ false, null).parse(line, from, to) != null;
-    } catch (InvalidJsonException e) {
+    } catch (ServiceException e) {
       return false;
     }
   }

@@ -10,10 +10,10 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.ProduceBody.RequestParams;
 import io.ottla.http.codec.ProduceBody.ResultFormat;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProducerSequence;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ProduceBodyTest {
   @Test
-  void readsASingleEvent() throws InvalidJsonException {
+  void readsASingleEvent() {
     ProduceBody.Parsed parsed =
         read("{\"topic\":\"liked\",\"key\":\"u42\",\"value\":{\"post\":99}}");
 
@@ -57,7 +57,7 @@ class ProduceBodyTest {
         "'events':[{'key':'k','value':7,'header_list':[{'name':'h','value':'x','value_base64':null}]}]",
         "'events':[{'key':'k','value':7,'header_list':[{'name':'h','value':null,'value_base64':'eA=='}]}]"
       })
-  void unsetFieldsDoNotAffectAnEvent(String fields) throws InvalidJsonException {
+  void unsetFieldsDoNotAffectAnEvent(String fields) {
     String body = "{'topic':'t'," + fields.replace("#", "'key':'k','value':7,'headers':{'h':'x'}");
 
     Event event = read(body.replace('\'', '"') + "}").request().events().getFirst();
@@ -69,7 +69,7 @@ class ProduceBodyTest {
   }
 
   @Test
-  void readsEveryFieldOfABatch() throws InvalidJsonException {
+  void readsEveryFieldOfABatch() {
     ProduceBody.Parsed parsed =
         read(
             """
@@ -121,7 +121,7 @@ class ProduceBodyTest {
         "{ \"a\" : { \"b\" : [ ] } , \"a\":1 }",
         "\"\\ud800\""
       })
-  void preservesValueBytesVerbatim(String value) throws InvalidJsonException {
+  void preservesValueBytesVerbatim(String value) {
     for (String template :
         new String[] {
           "{\"topic\":\"t\",\"value\":%s}",
@@ -137,7 +137,7 @@ class ProduceBodyTest {
   }
 
   @Test
-  void readsProducerSequence() throws InvalidJsonException {
+  void readsProducerSequence() {
     String single = "{\"producer_id\":12,\"sequence\":0,\"topic\":\"t\",\"value\":1}";
     String batch =
         "{\"topic\":\"t\",\"sequence\":999999999999999999,\"results\":\"partitions\","
@@ -165,7 +165,7 @@ class ProduceBodyTest {
   }
 
   @Test
-  void readsKeysWithAndWithoutEscapes() throws InvalidJsonException {
+  void readsKeysWithAndWithoutEscapes() {
     assertThat(text(readKey("\"\""))).isEmpty();
     assertThat(text(readKey("\"a\\u0062\\n\""))).isEqualTo("ab\n");
     assertThat(readKey("\"\\ud83d\\ude00é\"")).isEqualTo(ByteBuffer.wrap("😀é".getBytes(UTF_8)));
@@ -327,7 +327,7 @@ class ProduceBodyTest {
           .contains("UTF-8");
     }
     assertThatThrownBy(() -> read("{\"topic\":\"a\",\"value\":1}".getBytes(UTF_16LE)))
-        .isInstanceOf(InvalidJsonException.class);
+        .isInstanceOf(ServiceException.class);
   }
 
   @Test
@@ -351,7 +351,7 @@ class ProduceBodyTest {
   }
 
   @Test
-  void acceptsQueryFieldsUnlessRepeatedInBody() throws InvalidJsonException {
+  void acceptsQueryFieldsUnlessRepeatedInBody() {
     RequestParams queryFields =
         new RequestParams(
             Optional.of("t"),
@@ -375,15 +375,15 @@ class ProduceBodyTest {
     }
   }
 
-  private static ByteBuffer readKey(String json) throws InvalidJsonException {
+  private static ByteBuffer readKey(String json) {
     return read("{\"topic\":\"t\",\"key\":" + json + "}").request().events().getFirst().key();
   }
 
-  private static ProduceBody.Parsed read(String body) throws InvalidJsonException {
+  private static ProduceBody.Parsed read(String body) {
     return read(body.getBytes(UTF_8));
   }
 
-  private static ProduceBody.Parsed read(byte[] body) throws InvalidJsonException {
+  private static ProduceBody.Parsed read(byte[] body) {
     return ProduceBody.read(body, body.length, RequestParams.NONE);
   }
 
@@ -392,9 +392,9 @@ class ProduceBodyTest {
   }
 
   private static ServiceError parseError(byte[] body, RequestParams queryFields) {
-    InvalidJsonException e =
+    ServiceException e =
         catchThrowableOfType(
-            InvalidJsonException.class, () -> ProduceBody.read(body, body.length, queryFields));
+            ServiceException.class, () -> ProduceBody.read(body, body.length, queryFields));
     assertThat(e).as(new String(body, 0, Math.min(100, body.length), UTF_8)).isNotNull();
     return e.error();
   }

@@ -3,9 +3,9 @@ package io.ottla.http.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.codec.ProduceBody.ProduceFields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.Utf8;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.testkit.Seeds;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -34,12 +34,12 @@ class ProduceScannerTest {
             + "\"timestamp\":17,\"key\":\"k\",\"value\":1},{\"key\":\"x\"}]}",
         "{ \"topic\" : \"t\" ,\r\n \"events\" : [ { \"value\" : \"ü\" } , { \"key\" : \"ü\" } ] }"
       })
-  void fastPathHandlesSimpleBodies(String body) throws InvalidJsonException {
+  void fastPathHandlesSimpleBodies(String body) {
     assertThat(fieldValues(scan(body))).isEqualTo(fieldValues(parse(body)));
   }
 
   @Test
-  void fastPathMatchesFullParserOnRandomBodies() throws InvalidJsonException {
+  void fastPathMatchesFullParserOnRandomBodies() {
     int fastPathCount = 0;
     for (int i = 0; i < 60_000; i++) {
       byte[] bytes = mutate(randomBody().getBytes(StandardCharsets.UTF_8));
@@ -59,7 +59,7 @@ class ProduceScannerTest {
   }
 
   @Test
-  void fastPathAndFullParserHaveSameDepthLimit() throws InvalidJsonException {
+  void fastPathAndFullParserHaveSameDepthLimit() {
     for (int depth = Json.MAX_DEPTH - 5; depth < Json.MAX_DEPTH + 3; depth++) {
       String value = "[".repeat(depth) + "]".repeat(depth);
       for (String body :
@@ -70,7 +70,7 @@ class ProduceScannerTest {
         boolean parsed;
         try {
           parsed = parse(body) != null;
-        } catch (InvalidJsonException e) {
+        } catch (ServiceException e) {
           parsed = false;
         }
         assertThat(scanned).as("depth %d", depth).isEqualTo(parsed);
@@ -165,7 +165,7 @@ class ProduceScannerTest {
     return ProduceScanner.read(bytes, 0, bytes.length);
   }
 
-  private static ProduceFields parse(String body) throws InvalidJsonException {
+  private static ProduceFields parse(String body) {
     byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
     return ProduceParser.read(bytes, 0, bytes.length);
   }

@@ -3,12 +3,13 @@ package io.ottla.http.handler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.Problem;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
@@ -47,12 +48,12 @@ class UncommittedTokenChangeTest {
     Request request =
         TestRequests.anonymous(List.of("me"), fields, TestHeaders.of(Map.of()), new byte[0], 0);
 
-    ProblemException exception =
-        catchThrowableOfType(ProblemException.class, () -> handler.handle(request));
+    ServiceException exception =
+        catchThrowableOfType(ServiceException.class, () -> handler.handle(request));
 
-    assertThat(exception.problem().status()).isEqualTo(503);
-    assertThat(exception.problem().code()).isEqualTo("not_committed");
-    assertThat(exception.problem().detail()).contains("no controller", "GET /token");
+    assertThat(Problem.of(exception.error()).status()).isEqualTo(503);
+    assertThat(Problem.of(exception.error()).code()).isEqualTo("not_committed");
+    assertThat(Problem.of(exception.error()).detail()).contains("no controller", "GET /token");
   }
 
   @Test

@@ -56,7 +56,7 @@ class ProblemTest {
   @Test
   void writesAttributesOfEveryKind() {
     Problem problem =
-        Problem.of(404, "x", "x")
+        Problem.of(ServiceError.of(ErrorCode.ROUTE_NOT_FOUND, "x"))
             .with("half", 0.5)
             .with("yes", true)
             .with("none", Map.of())

@@ -2,6 +2,7 @@ package io.ottla.http.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.result.ErrorCode;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -19,7 +20,7 @@ class AddressQuotasTest {
   }
 
   private static AddressQuotas newQuotas(AddressLimit limit) {
-    return new AddressQuotas("too_many_connections", "connections", limit);
+    return new AddressQuotas(ErrorCode.TOO_MANY_CONNECTIONS, "connections", limit);
   }
 
   @Test

@@ -6,15 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.http.codec.EventLine;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ValueLine;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.head.TestHeaders;
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -149,7 +148,7 @@ class BodyCostTest {
   }
 
   @Test
-  void lineParserCpuTimeIsLinearInLineSize() throws InvalidJsonException {
+  void lineParserCpuTimeIsLinearInLineSize() {
     Map<String, LineParser> parsers =
         Map.of(
             "event", new EventLine(),
@@ -194,7 +193,7 @@ class BodyCostTest {
     long startNanos = THREADS.getCurrentThreadCpuTime();
     try {
       parser.read(body);
-    } catch (InvalidJsonException | ProblemException e) {
+    } catch (ServiceException e) {
       assertThat(e.getMessage()).hasSizeLessThan(1_000);
     } catch (Exception e) {
       throw new AssertionError(e);

@@ -4,14 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.TestHeaders;
+import io.ottla.platform.result.ServiceException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;
@@ -63,7 +62,7 @@ class FieldNameLeakTest {
     try {
       ((BodyHandler.Buffered) json).handler().handle(request);
       throw new AssertionError("request was not rejected");
-    } catch (InvalidJsonException | ProblemException e) {
+    } catch (ServiceException e) {
       assertThat(e.getMessage()).hasSizeLessThan(1_000);
     }
   }

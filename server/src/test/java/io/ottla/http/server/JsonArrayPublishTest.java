@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ottla.http.handler.upload.PostEventItems;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.TestHeaders;
@@ -13,6 +12,7 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -36,7 +36,7 @@ class JsonArrayPublishTest {
   }
 
   private ServiceError postError(Map<String, String> query, String body) {
-    return catchThrowableOfType(InvalidJsonException.class, () -> post(query, body)).error();
+    return catchThrowableOfType(ServiceException.class, () -> post(query, body)).error();
   }
 
   @Test

@@ -3,9 +3,7 @@ package io.ottla.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.handler.page.PageRoutes;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
@@ -14,6 +12,7 @@ import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.Operation;
 import io.ottla.testkit.openapi.Parameter;
@@ -41,15 +40,8 @@ import tools.jackson.databind.JsonNode;
  * field of each route.
  */
 class OpenApiReferenceTest {
-  private static final Path SOURCES = Path.of("src/main/java/io/ottla/http");
-  private static final Path DOCS = Path.of("../docs");
 
-  /**
-   * Matches an error code after its HTTP status. The codes of the per-address limits appear without
-   * a status.
-   */
-  private static final Pattern CODE_IN_SOURCE =
-      Pattern.compile("(?:\\b[45]\\d\\d,\\s*|(?=\"too_many_))\"([a-z_]+)\"");
+  private static final Path DOCS = Path.of("../docs");
 
   private static final Pattern CODE_IN_DOCS = Pattern.compile("`[45]\\d\\d ([a-z_]+)`");
   private static final Pattern ROUTE_IN_DOCS = Pattern.compile("`([A-Z]+ /[^`? ]*)");
@@ -105,16 +97,15 @@ class OpenApiReferenceTest {
 
   @Test
   void documentsExactlyTheServerErrorCodes() throws IOException {
-    Set<String> codes = find(CODE_IN_SOURCE, SOURCES, Integer.MAX_VALUE);
-    Arrays.stream(ErrorCode.values()).map(Problem::nameOf).forEach(codes::add);
+    List<String> codes = Arrays.stream(ErrorCode.values()).map(Problem::nameOf).toList();
 
     assertThat(documentedCodes()).containsExactlyInAnyOrderElementsOf(codes);
   }
 
   @Test
   void documentsEveryRouteAndCodeMentionedInUserDocs() throws IOException {
-    assertThat(find(CODE_IN_DOCS, DOCS, 1)).isNotEmpty().isSubsetOf(documentedCodes());
-    assertThat(find(ROUTE_IN_DOCS, DOCS, 1))
+    assertThat(find(CODE_IN_DOCS)).isNotEmpty().isSubsetOf(documentedCodes());
+    assertThat(find(ROUTE_IN_DOCS))
         .isNotEmpty()
         .isSubsetOf(spec.operations().stream().map(Operation::toString).toList());
   }
@@ -149,14 +140,11 @@ class OpenApiReferenceTest {
     return codes;
   }
 
-  /**
-   * Returns the first capturing group of each match in the Java and Markdown files under a
-   * directory, up to the given depth.
-   */
-  private static Set<String> find(Pattern pattern, Path directory, int depth) throws IOException {
+  /** Returns the first capturing group of each match in the user documentation. */
+  private static Set<String> find(Pattern pattern) throws IOException {
     Set<String> matches = new TreeSet<>();
-    try (Stream<Path> files = Files.walk(directory, depth)) {
-      for (Path file : files.filter(path -> path.toString().matches(".*\\.(java|md)")).toList()) {
+    try (Stream<Path> files = Files.list(DOCS)) {
+      for (Path file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
         pattern
             .matcher(Files.readString(file))
             .results()
@@ -181,7 +169,8 @@ class OpenApiReferenceTest {
     try {
       handler.handle(request);
       return List.of();
-    } catch (InvalidJsonException e) {
+    } catch (ServiceException e) {
+      assertThat(e.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
       String detail = e.error().detail();
       int from = detail.indexOf(ALLOWED_FIELDS_PREFIX);
       return from < 0
@@ -190,7 +179,7 @@ class OpenApiReferenceTest {
               detail
                   .substring(from + ALLOWED_FIELDS_PREFIX.length(), detail.indexOf('.', from))
                   .split(", ", -1));
-    } catch (ProblemException | InterruptedException e) {
+    } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
   }

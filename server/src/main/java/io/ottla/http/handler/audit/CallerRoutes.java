@@ -4,7 +4,6 @@ import static io.ottla.security.authorization.Action.ADMINISTER;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
@@ -52,7 +51,7 @@ public final class CallerRoutes {
   record CallerJson(String name, String authentication, List<String> permissions, String owner) {}
 
   /** {@code GET /caller}: returns the authenticated principal and its permissions. */
-  private Reply describe(Request request) throws InvalidJsonException {
+  private Reply describe(Request request) {
     request.fields(Set.of());
     Principal principal = request.principal();
     return Reply.json(
@@ -83,7 +82,7 @@ public final class CallerRoutes {
   /**
    * {@code GET /audit}: returns the most recent entries from this node's in-memory audit buffer.
    */
-  private Reply audit(Request request) throws InvalidJsonException {
+  private Reply audit(Request request) {
     Fields fields = request.fields(Set.of("outcome", "limit", "cursor"));
     // The entries of another node or process are another list.
     var paging = new Paging("audit-" + node + "-" + auditLog.since().toEpochMilli());
@@ -92,7 +91,7 @@ public final class CallerRoutes {
         200, new AuditJson(node, auditLog.since(), page.items(), paging.nextCursor(page)));
   }
 
-  private static Set<AuditOutcome> parseOutcomes(Fields fields) throws InvalidJsonException {
+  private static Set<AuditOutcome> parseOutcomes(Fields fields) {
     Optional<String> filter = fields.text("outcome");
     if (filter.isEmpty()) {
       return EnumSet.allOf(AuditOutcome.class);

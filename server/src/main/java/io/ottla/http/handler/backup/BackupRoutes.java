@@ -7,10 +7,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -139,7 +137,7 @@ public final class BackupRoutes {
   }
 
   /** {@code GET /backup}: lists the backups in the server's bucket. */
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     request.fields(Set.of());
     return listingOf(Optional.empty());
   }
@@ -148,7 +146,7 @@ public final class BackupRoutes {
    * {@code POST /backup/list}: lists the backups at another location. The server sends its
    * credentials there, so this is not a GET, which a link could trigger.
    */
-  private Reply listAt(Request request) throws InvalidJsonException, ProblemException {
+  private Reply listAt(Request request) {
     Fields fields = request.fields(Set.of("from"));
     if (!fields.has("from")) {
       throw fields.missing("from");
@@ -156,7 +154,7 @@ public final class BackupRoutes {
     return listingOf(parseLocation(request, fields, "from"));
   }
 
-  private Reply listingOf(Optional<BucketUrl> from) throws ProblemException {
+  private Reply listingOf(Optional<BucketUrl> from) {
     BackupListing listing = orProblem(services.backups().list(from));
     return Reply.json(
         200,
@@ -180,13 +178,13 @@ public final class BackupRoutes {
   record InitializedJson(Optional<String> warning) {}
 
   /** {@code POST /backup/init}: makes the configured location a bucket. */
-  private Reply initialize(Request request) throws InvalidJsonException, ProblemException {
+  private Reply initialize(Request request) {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
     return Reply.json(200, new InitializedJson(orProblem(services.backups().initialize(isForced))));
   }
 
   /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
     orProblem(services.deleteBackup().delete(request.pathParameter(0), isForced));
     return Reply.noContent();
@@ -205,14 +203,14 @@ public final class BackupRoutes {
   }
 
   /** {@code GET /backup/{name}/leases}: lists the clusters that may need a backup. */
-  private Reply leases(Request request) throws InvalidJsonException, ProblemException {
+  private Reply leases(Request request) {
     request.fields(Set.of());
     List<LeaseStatus> leases = orProblem(services.deleteBackup().leases(request.pathParameter(0)));
     return Reply.json(200, new LeasesJson(leases.stream().map(LeaseJson::of).toList()));
   }
 
   /** {@code DELETE /backup/{name}/leases/{holder}}: retires a holder that will never run again. */
-  private Reply retire(Request request) throws InvalidJsonException, ProblemException {
+  private Reply retire(Request request) {
     request.fields(Set.of());
     orProblem(services.deleteBackup().retire(request.pathParameter(0), request.pathParameter(1)));
     return Reply.noContent();
@@ -221,7 +219,7 @@ public final class BackupRoutes {
   record BackupProgressJson(String phase, long doneBytes, long totalBytes) {}
 
   /** {@code GET /backup/{name}/progress}: describes a running backup or deletion. */
-  private Reply progress(Request request) throws InvalidJsonException, ProblemException {
+  private Reply progress(Request request) {
     request.fields(Set.of());
     BackupProgress step = orProblem(services.backups().progress(request.pathParameter(0)));
     return Reply.json(
@@ -238,7 +236,7 @@ public final class BackupRoutes {
    * {@code POST /cluster/{name}/backup}: waits for a restore point that has all acknowledged
    * changes.
    */
-  private Reply backUp(Request request) throws InvalidJsonException, ProblemException {
+  private Reply backUp(Request request) {
     Fields fields = request.fields(Set.of("to", "take_over", "accept_loss"));
     Optional<BucketUrl> to = parseLocation(request, fields, "to");
     boolean takesOver = fields.bool("take_over").orElse(false);
@@ -290,21 +288,21 @@ public final class BackupRoutes {
   }
 
   /** {@code GET /restore}: lists the latest restores. */
-  private Reply listRestores(Request request) throws InvalidJsonException, ProblemException {
+  private Reply listRestores(Request request) {
     request.fields(Set.of());
     List<RestoreStatus> restores = orProblem(services.restoreBackup().list());
     return Reply.json(200, new RestoresJson(restores.stream().map(RestoreJson::of).toList()));
   }
 
   /** {@code GET /restore/{id}}: returns the progress or outcome of a restore. */
-  private Reply restoreStatus(Request request) throws InvalidJsonException, ProblemException {
+  private Reply restoreStatus(Request request) {
     request.fields(Set.of());
     return Reply.json(
         200, RestoreJson.of(orProblem(services.restoreBackup().status(request.pathParameter(0)))));
   }
 
   /** {@code POST /restore}: starts to restore a cluster or topics. */
-  private Reply restore(Request request) throws InvalidJsonException, ProblemException {
+  private Reply restore(Request request) {
     Fields fields = request.fields(RESTORE_FIELDS);
     var selector =
         new BackupSelector(
@@ -326,8 +324,7 @@ public final class BackupRoutes {
         .withHeader("Location", "/restore/" + started.record().id());
   }
 
-  private static RestoreBackup.ClusterRequest parseClusterRequest(Fields fields)
-      throws InvalidJsonException {
+  private static RestoreBackup.ClusterRequest parseClusterRequest(Fields fields) {
     for (String name : List.of("commits", "queues")) {
       if (fields.has(name)) {
         throw fields.invalid(name, "applies only to a restore of topics");
@@ -345,8 +342,7 @@ public final class BackupRoutes {
         isForced);
   }
 
-  private static RestoreBackup.RestoreRequest parseTopicsRequest(Fields fields)
-      throws InvalidJsonException {
+  private static RestoreBackup.RestoreRequest parseTopicsRequest(Fields fields) {
     for (String name : List.of("take_over", "drill", "rewind", "force")) {
       if (fields.bool(name).orElse(false)) {
         throw fields.invalid(name, "applies only to a restore of an entire cluster");
@@ -360,7 +356,7 @@ public final class BackupRoutes {
         parseReplaysQueues(fields));
   }
 
-  private static boolean parseReplaysQueues(Fields fields) throws InvalidJsonException {
+  private static boolean parseReplaysQueues(Fields fields) {
     return switch (fields.text("queues").orElse("continue")) {
       case "continue" -> false;
       case "replay" -> true;
@@ -372,7 +368,7 @@ public final class BackupRoutes {
    * Parses {@code topics}, a list or a comma-separated string. Returns an empty list if it is
    * absent.
    */
-  private static List<String> parseTopics(Fields fields) throws InvalidJsonException {
+  private static List<String> parseTopics(Fields fields) {
     List<String> names =
         fields.oneOrMoreTexts("topics").stream()
             .flatMap(text -> Arrays.stream(text.split(",", -1)))
@@ -383,7 +379,7 @@ public final class BackupRoutes {
     return names;
   }
 
-  private static Optional<Instant> parseTime(Fields fields) throws InvalidJsonException {
+  private static Optional<Instant> parseTime(Fields fields) {
     Optional<Instant> time = fields.text("at").flatMap(IsoTime::parse);
     if (fields.has("at") && time.isEmpty()) {
       throw fields.invalid("at", "must be an ISO 8601 time such as 2026-01-31T12:00:00Z");
@@ -391,8 +387,7 @@ public final class BackupRoutes {
     return time;
   }
 
-  private static Optional<BucketUrl> parseLocation(Request request, Fields fields, String name)
-      throws InvalidJsonException, ProblemException {
+  private static Optional<BucketUrl> parseLocation(Request request, Fields fields, String name) {
     Optional<String> text = fields.text(name);
     if (text.isEmpty()) {
       return Optional.empty();
@@ -412,12 +407,11 @@ public final class BackupRoutes {
     if (url instanceof BucketUrl.S3 s3
         && (s3.endpoint().isPresent() || s3.kmsKey().isPresent())
         && !request.permissions().allows(Action.ADMINISTER)) {
-      throw new ProblemException(
-          Problem.of(
-              ServiceError.of(
-                      ErrorCode.FORBIDDEN,
-                      "a location with an endpoint or a kms_key requires the admin role")
-                  .inField(name)));
+      throw ServiceError.of(
+              ErrorCode.FORBIDDEN,
+              "a location with an endpoint or a kms_key requires the admin role")
+          .inField(name)
+          .exception();
     }
     return Optional.of(url);
   }

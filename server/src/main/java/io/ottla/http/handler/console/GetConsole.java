@@ -1,12 +1,11 @@
 package io.ottla.http.handler.console;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.PageFile;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.util.List;
 import java.util.Set;
 
@@ -26,7 +25,7 @@ public final class GetConsole implements RequestHandler {
   }
 
   @Override
-  public Reply handle(Request request) throws InvalidJsonException, ProblemException {
+  public Reply handle(Request request) {
     request.fields(Set.of());
     List<String> path = request.pathParameters();
     PageFile file =
@@ -34,8 +33,8 @@ public final class GetConsole implements RequestHandler {
             .file(path.isEmpty() ? ConsoleFiles.INDEX_PAGE : path.getFirst())
             .orElseThrow(
                 () ->
-                    new ProblemException(
-                        Problem.of(404, "route_not_found", "The console has no such file.")));
+                    new ServiceException(
+                        ErrorCode.ROUTE_NOT_FOUND, "The console has no such file."));
     return file.replyTo(request.headers(), CONTENT_SECURITY_POLICY);
   }
 }

@@ -2,11 +2,11 @@ package io.ottla.http.handler.event;
 
 import io.ottla.content.filter.Filter;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.KeyOrder;
@@ -115,15 +115,16 @@ final class EventsQuery {
     this.request = request;
   }
 
-  static EventsQuery parse(Request request) throws InvalidJsonException, ProblemException {
+  static EventsQuery parse(Request request) {
     Fields fields = request.fields(FIELDS);
     ResponseFormat format = ResponseFormat.negotiate(request.accept(), fields);
     Optional<Filter> filter = RequestHandler.orProblem(fields.filter());
     String queryId = fields.text(LAST_EVENT_ID).orElse("");
     if (format != ResponseFormat.SERVER_SENT_EVENTS) {
       if (!queryId.isEmpty()) {
-        throw InvalidJsonException.field(
-            LAST_EVENT_ID, "\"lastEventId\" requires Accept: text/event-stream.");
+        throw ServiceError.invalid(
+                LAST_EVENT_ID, "\"lastEventId\" requires Accept: text/event-stream.")
+            .exception();
       }
       return new EventsQuery(fields, format, "", request, filter);
     }
@@ -137,7 +138,7 @@ final class EventsQuery {
   }
 
   /** Returns whether the client requested cursor lines, or in JSON a cursor in each event. */
-  boolean includeCursors() throws InvalidJsonException, ProblemException {
+  boolean includeCursors() {
     boolean requested = fields.bool("cursors").orElse(false);
     boolean isSupported =
         switch (format) {
@@ -146,16 +147,17 @@ final class EventsQuery {
           case SERVER_SENT_EVENTS -> false;
         };
     if (requested && !isSupported) {
-      throw InvalidJsonException.field(
-          "cursors",
-          "\"cursors\" requires Accept: application/x-ndjson, or JSON with partition=all or a"
-              + " key.");
+      throw ServiceError.invalid(
+              "cursors",
+              "\"cursors\" requires Accept: application/x-ndjson, or JSON with partition=all or a"
+                  + " key.")
+          .exception();
     }
     return requested;
   }
 
   /** Returns whether values that are text but not JSON should be returned as text. */
-  boolean valuesAsText() throws InvalidJsonException {
+  boolean valuesAsText() {
     return fields.bool("text").orElse(false);
   }
 
@@ -173,7 +175,7 @@ final class EventsQuery {
    * Returns what this query reads. The default is a consumer, except for a principal that has only
    * a read grant on the topic.
    */
-  Source source() throws InvalidJsonException, ProblemException {
+  Source source() {
     fields.rejectNull("key", "key_base64");
     if (fields.hasText("partition", "all") || hasKey()) {
       return Source.TOPIC;
@@ -192,9 +194,10 @@ final class EventsQuery {
     }
     for (String field : CONSUMER_FIELDS) {
       if (fields.has(field)) {
-        throw new ProblemException(
-            Problem.of(403, "forbidden", "\"" + field + "\" requires the consume permission.")
-                .with("field", field));
+        throw ServiceError.of(
+                ErrorCode.FORBIDDEN, "\"" + field + "\" requires the consume permission.")
+            .inField(field)
+            .exception();
       }
     }
     return Source.TOPIC;
@@ -204,7 +207,7 @@ final class EventsQuery {
     return fields.has("key") || fields.has("key_base64");
   }
 
-  TopicRequest topicRequest() throws InvalidJsonException {
+  TopicRequest topicRequest() {
     rejectWithoutConsumer(CONSUMER_FIELDS);
     for (String field : List.of("offset", "until", "topic_id")) {
       if (fields.has(field)) {
@@ -236,7 +239,7 @@ final class EventsQuery {
         limits());
   }
 
-  private KeyOrder order() throws InvalidJsonException {
+  private KeyOrder order() {
     Optional<KeyOrder> order =
         fields.oneOf("order", KeyOrder.values(), value -> value.name().toLowerCase(Locale.ROOT));
     if (order.isPresent() && !hasKey()) {
@@ -257,18 +260,19 @@ final class EventsQuery {
     return order.orElse(KeyOrder.OLDEST);
   }
 
-  private void rejectWithoutConsumer(List<String> names) throws InvalidJsonException {
+  private void rejectWithoutConsumer(List<String> names) {
     for (String name : names) {
       if (fields.has(name)) {
-        throw InvalidJsonException.field(
-            name,
-            "\"%s\" cannot be combined with \"%s\", which reads without a consumer."
-                .formatted(name, hasKey() ? "key" : "partition"));
+        throw ServiceError.invalid(
+                name,
+                "\"%s\" cannot be combined with \"%s\", which reads without a consumer."
+                    .formatted(name, hasKey() ? "key" : "partition"))
+            .exception();
       }
     }
   }
 
-  private ReadLimits limits() throws InvalidJsonException {
+  private ReadLimits limits() {
     boolean isStreaming = format.isStreaming();
     int maxBytes =
         fields
@@ -291,7 +295,7 @@ final class EventsQuery {
    * A read that starts at the end returns its position at once. If it waited for events, and its
    * response was lost, the retry would start after them.
    */
-  private Duration maxWait() throws InvalidJsonException {
+  private Duration maxWait() {
     Duration requested = fields.maxWait();
     boolean startsAtEnd =
         fields.startFrom("from").equals(Optional.of(StartFrom.LATEST))
@@ -300,17 +304,19 @@ final class EventsQuery {
     return startsAtEnd ? Duration.ZERO : requested;
   }
 
-  FetchRequest fetchRequest() throws InvalidJsonException {
+  FetchRequest fetchRequest() {
     if (!fields.has("partition")) {
-      throw InvalidJsonException.field(
-          "partition", "\"offset\" requires \"partition\", because offsets are per partition.");
+      throw ServiceError.invalid(
+              "partition", "\"offset\" requires \"partition\", because offsets are per partition.")
+          .exception();
     }
     rejectWithoutConsumer(CONSUMER_FIELDS);
 
     OptionalLong offset = fields.longInteger("offset", 0, Long.MAX_VALUE);
     Optional<StartFrom> from = fields.startFrom("from");
     if (offset.isPresent() && from.isPresent()) {
-      throw InvalidJsonException.field("from", "\"from\" cannot be combined with \"offset\".");
+      throw ServiceError.invalid("from", "\"from\" cannot be combined with \"offset\".")
+          .exception();
     }
 
     if (offset.isEmpty() && from.isEmpty()) {
@@ -333,7 +339,7 @@ final class EventsQuery {
         partitionCursor());
   }
 
-  private Optional<UUID> topicId() throws InvalidJsonException {
+  private Optional<UUID> topicId() {
     Optional<String> text = fields.text("topic_id");
     try {
       Optional<UUID> id = text.map(UUID::fromString);
@@ -346,7 +352,7 @@ final class EventsQuery {
     throw fields.invalid("topic_id", "must be a topic id (UUID) from a previous response");
   }
 
-  private Optional<PartitionCursor> partitionCursor() throws InvalidJsonException {
+  private Optional<PartitionCursor> partitionCursor() {
     Optional<String> text =
         lastEventId.isEmpty() ? fields.text("cursor") : Optional.of(lastEventId);
     int partition = fields.partition().orElseThrow();
@@ -360,12 +366,13 @@ final class EventsQuery {
     return cursor;
   }
 
-  PollRequest pollRequest() throws InvalidJsonException {
+  PollRequest pollRequest() {
     if (fields.has("topic_id")) {
-      throw InvalidJsonException.field(
-          "topic_id",
-          "\"topic_id\" requires \"partition\". A consumer's cursor already identifies the"
-              + " topic.");
+      throw ServiceError.invalid(
+              "topic_id",
+              "\"topic_id\" requires \"partition\". A consumer's cursor already identifies the"
+                  + " topic.")
+          .exception();
     }
     if (fields.has("until")) {
       throw fields.invalid("until", "requires \"partition\"; it is not supported for consumers");
@@ -406,14 +413,14 @@ final class EventsQuery {
    * A stream auto-commits events that its client has not confirmed. The client must ask for that,
    * unless no later request can start at those offsets.
    */
-  private Optional<Boolean> autoCommit() throws InvalidJsonException {
+  private Optional<Boolean> autoCommit() {
     Optional<Boolean> requested = fields.bool("auto_commit");
     boolean needsConsent =
         format.isStreaming() && (fields.has("group") || fields.has("consumer_id"));
     return needsConsent ? Optional.of(requested.orElse(false)) : requested;
   }
 
-  private Set<NamedPartition> paused() throws InvalidJsonException {
+  private Set<NamedPartition> paused() {
     Set<NamedPartition> paused = new HashSet<>();
     for (Fields entry : fields.objects("paused", PARTITION_FIELDS)) {
       OptionalInt partition = entry.partition();
@@ -508,8 +515,7 @@ final class EventsQuery {
      *
      * @param accept the {@code Accept} header (RFC 9110, 12.5.1); empty accepts any format
      */
-    static ResponseFormat negotiate(String accept, Fields fields)
-        throws InvalidJsonException, ProblemException {
+    static ResponseFormat negotiate(String accept, Fields fields) {
       boolean follow = fields.bool("follow").orElse(false);
       List<MediaRange> ranges = new ArrayList<>();
       for (String element : accept.toLowerCase(Locale.ROOT).split(",", -1)) {
@@ -532,12 +538,10 @@ final class EventsQuery {
         }
       }
       if (selected == null) {
-        throw new ProblemException(
-            Problem.of(
-                406,
-                "not_acceptable",
-                "The Accept header must allow application/json, application/x-ndjson or"
-                    + " text/event-stream."));
+        throw new ServiceException(
+            ErrorCode.NOT_ACCEPTABLE,
+            "The Accept header must allow application/json, application/x-ndjson or"
+                + " text/event-stream.");
       }
       return selected.applyFollow(follow, fields);
     }
@@ -559,20 +563,23 @@ final class EventsQuery {
       return best;
     }
 
-    private ResponseFormat applyFollow(boolean follow, Fields fields) throws InvalidJsonException {
+    private ResponseFormat applyFollow(boolean follow, Fields fields) {
       return switch (this) {
         case JSON -> {
           if (follow) {
-            throw InvalidJsonException.field(
-                "follow", "\"follow\" requires Accept: application/x-ndjson or text/event-stream.");
+            throw ServiceError.invalid(
+                    "follow",
+                    "\"follow\" requires Accept: application/x-ndjson or text/event-stream.")
+                .exception();
           }
           yield JSON;
         }
         case LINES, LINE_STREAM -> follow ? LINE_STREAM : LINES;
         case SERVER_SENT_EVENTS -> {
           if (fields.has("follow") && !follow) {
-            throw InvalidJsonException.field(
-                "follow", "\"follow\" cannot be false with text/event-stream.");
+            throw ServiceError.invalid(
+                    "follow", "\"follow\" cannot be false with text/event-stream.")
+                .exception();
           }
           yield SERVER_SENT_EVENTS;
         }

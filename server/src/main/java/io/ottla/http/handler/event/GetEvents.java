@@ -1,7 +1,5 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
@@ -63,8 +61,7 @@ public final class GetEvents implements RequestHandler {
   }
 
   @Override
-  public Reply handle(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  public Reply handle(Request request) throws InterruptedException {
     EventsQuery query = EventsQuery.parse(request);
     boolean includeCursors = query.includeCursors();
     return switch (query.format()) {
@@ -92,7 +89,7 @@ public final class GetEvents implements RequestHandler {
   }
 
   private Reply readAsJson(EventsQuery query, WaitingClient client, boolean includeCursors)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+      throws InterruptedException {
     boolean asText = query.valuesAsText();
     return Reply.json(
         200,
@@ -114,7 +111,7 @@ public final class GetEvents implements RequestHandler {
   }
 
   private Reply fetchAsLines(EventsQuery query, boolean includeCursors)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+      throws InterruptedException {
     FetchResult result = RequestHandler.orProblem(reader.fetch(query.fetchRequest()));
     Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Next-Offset", Long.toString(result.nextOffset()));
@@ -127,7 +124,7 @@ public final class GetEvents implements RequestHandler {
   }
 
   private Reply pollAsLines(EventsQuery query, WaitingClient client, boolean includeCursors)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+      throws InterruptedException {
     PollResult result = RequestHandler.orProblem(reader.poll(query.pollRequest(), client));
     Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Consumer-Id", Long.toString(result.consumerId()));
@@ -143,7 +140,7 @@ public final class GetEvents implements RequestHandler {
   }
 
   private Reply pollTopicAsLines(EventsQuery query, boolean includeCursors)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+      throws InterruptedException {
     TopicEvents result = RequestHandler.orProblem(reader.poll(query.topicRequest()));
     String cursor = result.cursor().encode();
     Map<String, String> headers = headers(result.cluster(), result.scan());
@@ -167,8 +164,7 @@ public final class GetEvents implements RequestHandler {
     return headers;
   }
 
-  private ServiceResult<EventStream> openStream(EventsQuery query)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  private ServiceResult<EventStream> openStream(EventsQuery query) throws InterruptedException {
     return switch (query.source()) {
       case PARTITION -> reader.stream(query.fetchRequest());
       case TOPIC -> reader.stream(query.topicRequest());
@@ -176,8 +172,7 @@ public final class GetEvents implements RequestHandler {
     };
   }
 
-  private static EventStream orErrorStream(ServiceResult<EventStream> result)
-      throws ProblemException {
+  private static EventStream orErrorStream(ServiceResult<EventStream> result) {
     return result instanceof ServiceResult.Rejected<EventStream>(ServiceError error)
             && error.code().retriable()
             && !error.requiresForwarding()

@@ -3,8 +3,10 @@ package io.ottla.http.handler.event;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ProduceBody;
-import io.ottla.http.json.InvalidJsonException;
+import io.ottla.http.json.KnownFields;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -29,13 +31,13 @@ public record IdempotencyKey(@Nullable String key) {
    * Parses the header. Quotes are optional: the draft requires them (RFC 8941, 3.3.3), but clients
    * usually omit them.
    */
-  public static IdempotencyKey of(RequestHeaders headers) throws InvalidJsonException {
+  public static IdempotencyKey of(RequestHeaders headers) {
     String key = headers.first(HEADER).orElse(null);
     if (key == null) {
       return new IdempotencyKey(null);
     }
     if (headers.isRepeated(HEADER)) {
-      throw InvalidJsonException.duplicateField(HEADER);
+      throw KnownFields.duplicateField(HEADER);
     }
     if (key.length() >= 2 && key.startsWith("\"") && key.endsWith("\"")) {
       key = key.substring(1, key.length() - 1).replaceAll("\\\\([\"\\\\])", "$1");
@@ -51,7 +53,7 @@ public record IdempotencyKey(@Nullable String key) {
   }
 
   /** Sets the key as the id of a request's only event. Rejects an event that has a different id. */
-  Event applyTo(Event event) throws InvalidJsonException {
+  Event applyTo(Event event) {
     if (key != null && event.id() != null && !key.equals(event.id())) {
       throw invalid("differs from the event's \"id\"; send only one of them");
     }
@@ -59,7 +61,7 @@ public record IdempotencyKey(@Nullable String key) {
   }
 
   /** Assigns an id to every event that has none, if the header is present. */
-  ProduceBody.Parsed applyTo(ProduceBody.Parsed parsed) throws InvalidJsonException {
+  ProduceBody.Parsed applyTo(ProduceBody.Parsed parsed) {
     if (key == null) {
       return parsed;
     }
@@ -74,11 +76,11 @@ public record IdempotencyKey(@Nullable String key) {
    * Wraps a parser to assign an id to every event that has none, if the header is present. The
    * result counts events, so use it for only one body.
    */
-  public LineParser applyTo(LineParser parser) throws InvalidJsonException {
+  public LineParser applyTo(LineParser parser) {
     return key == null ? parser : parser.andThen(idAssigner(key));
   }
 
-  private static UnaryOperator<Event> idAssigner(String key) throws InvalidJsonException {
+  private static UnaryOperator<Event> idAssigner(String key) {
     if (key.length() > MAX_BATCH_KEY_BYTES) {
       throw invalid(
           "must be at most %d bytes long for a batch, but has %d"
@@ -91,7 +93,7 @@ public record IdempotencyKey(@Nullable String key) {
     };
   }
 
-  private static InvalidJsonException invalid(String reason) {
-    return InvalidJsonException.field(HEADER, "\"" + HEADER + "\" " + reason + ".");
+  private static ServiceException invalid(String reason) {
+    return ServiceError.invalid(HEADER, "\"" + HEADER + "\" " + reason + ".").exception();
   }
 }

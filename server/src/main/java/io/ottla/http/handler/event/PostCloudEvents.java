@@ -5,15 +5,15 @@ import io.ottla.http.codec.CloudEventsParser;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.ProduceBody;
 import io.ottla.http.handler.event.PostEvents.ProduceReply;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import java.time.Duration;
@@ -54,12 +54,12 @@ public final class PostCloudEvents implements RequestHandler {
   }
 
   @Override
-  public Reply handle(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  public Reply handle(Request request) throws InterruptedException {
     Fields fields = request.queryFields(QUERY_FIELDS);
     ProduceQuery query = ProduceQuery.parse(fields, request.headers());
     if (!request.headers().withPrefix("Ottla-Header-").isEmpty()) {
-      throw InvalidJsonException.body(
+      throw new ServiceException(
+          ErrorCode.INVALID_REQUEST,
           "A CloudEvent cannot have Ottla-Header- headers. Use extension attributes.");
     }
     boolean assignsIds = query.producer().isEmpty() && query.idempotencyKey().key() == null;
@@ -86,34 +86,29 @@ public final class PostCloudEvents implements RequestHandler {
    *
    * @param assignsIds whether to deduplicate the events by their source and id
    */
-  public static List<Event> parse(Request request, boolean assignsIds)
-      throws InvalidJsonException, ProblemException {
+  public static List<Event> parse(Request request, boolean assignsIds) {
     String mediaType = mediaTypeOf(request.headers());
     if (!MediaType.isCloudEventFormat(mediaType)) {
       return List.of(parserOf(request, assignsIds).parseBinary(request.headers()));
     }
     if (!mediaType.equals(STRUCTURED) && !mediaType.equals(BATCHED)) {
-      throw new ProblemException(
-          Problem.of(
-              415,
-              "unsupported_media_type",
-              "CloudEvents must use the binary mode, " + STRUCTURED + " or " + BATCHED + "."));
+      throw new ServiceException(
+          ErrorCode.UNSUPPORTED_MEDIA_TYPE,
+          "CloudEvents must use the binary mode, " + STRUCTURED + " or " + BATCHED + ".");
     }
     return parseJson(request, assignsIds, mediaType.equals(BATCHED));
   }
 
   /** Like {@link #parse}, but for the structured or batched mode, whatever the headers say. */
-  public static List<Event> parseJson(Request request, boolean assignsIds, boolean isBatch)
-      throws InvalidJsonException, ProblemException {
+  public static List<Event> parseJson(Request request, boolean assignsIds, boolean isBatch) {
     if (request.bodyLengthBytes() > MAX_JSON_BYTES) {
-      throw new ProblemException(
-          Problem.of(
-              413, "body_too_large", "CloudEvents in JSON are limited to 4 MiB per request."));
+      throw new ServiceException(
+          ErrorCode.BODY_TOO_LARGE, "CloudEvents in JSON are limited to 4 MiB per request.");
     }
     long copiesBytes = (long) BODY_COPIES * request.bodyLengthBytes();
     ProduceBody.requireCapacity(request.memory().request(), copiesBytes);
     if (!request.memory().request().reserve(copiesBytes, MEMORY_TIMEOUT)) {
-      throw ProblemException.overloaded().notAppended();
+      throw HttpErrors.OVERLOADED.notAppended().exception();
     }
     return parserOf(request, assignsIds).parseJson(isBatch);
   }

@@ -3,13 +3,12 @@ package io.ottla.http.handler.event;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.handler.event.PostEvents.ProduceReply;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.head.RequestHeaders.RawHeader;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
@@ -44,8 +43,7 @@ public final class PostEventBytes implements RequestHandler {
   }
 
   @Override
-  public Reply handle(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  public Reply handle(Request request) throws InterruptedException {
     Fields fields = request.queryFields(QUERY_FIELDS);
     ProduceQuery query = ProduceQuery.parse(fields, request.headers());
     OptionalInt partition = fields.partition();
@@ -71,12 +69,12 @@ public final class PostEventBytes implements RequestHandler {
                 request.permissions(), produceRequest.withMemory(request.memory().request()))));
   }
 
-  private static @Nullable ByteBuffer parseKey(Fields fields) throws InvalidJsonException {
+  private static @Nullable ByteBuffer parseKey(Fields fields) {
     Optional<String> text = fields.text(KEY);
     Optional<String> base64 = fields.text(KEY_BASE64);
     if (text.isPresent() && base64.isPresent()) {
-      throw InvalidJsonException.field(
-          KEY_BASE64, "\"key_base64\" cannot be combined with \"key\".");
+      throw ServiceError.invalid(KEY_BASE64, "\"key_base64\" cannot be combined with \"key\".")
+          .exception();
     }
     if (text.isPresent()) {
       return ByteBuffer.wrap(text.get().getBytes(StandardCharsets.UTF_8));
@@ -92,18 +90,20 @@ public final class PostEventBytes implements RequestHandler {
     }
   }
 
-  private static List<Header> parseEventHeaders(Request request) throws InvalidJsonException {
+  private static List<Header> parseEventHeaders(Request request) {
     List<Header> headers = new ArrayList<>();
     for (RawHeader header : request.headers().withPrefix(HEADER_PREFIX)) {
       String name = header.name().substring(HEADER_PREFIX.length());
       if (name.isEmpty()) {
-        throw InvalidJsonException.field(
-            header.name(), "\"Ottla-Header-\" must be followed by a header name.");
+        throw ServiceError.invalid(
+                header.name(), "\"Ottla-Header-\" must be followed by a header name.")
+            .exception();
       }
       if (!header.value().chars().allMatch(c -> c < 0x80)) {
-        throw InvalidJsonException.field(
-            header.name(),
-            "\"" + header.name() + "\" must be ASCII; use a JSON body for other values.");
+        throw ServiceError.invalid(
+                header.name(),
+                "\"" + header.name() + "\" must be ASCII; use a JSON body for other values.")
+            .exception();
       }
       headers.add(new Header(name, header.value().getBytes(StandardCharsets.US_ASCII)));
     }

@@ -4,15 +4,15 @@ import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.PartitionsJson;
 import io.ottla.http.codec.ProduceBody;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.KnownFields;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
@@ -60,8 +60,7 @@ public final class PostEvents implements RequestHandler {
   }
 
   @Override
-  public Reply handle(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  public Reply handle(Request request) throws InterruptedException {
     ProduceBody.Parsed parsed = parse(request);
     int eventCount = parsed.request().events().size();
     long idBytes = parsed.request().hasIds() ? ProduceBody.idHeapBytes(eventCount) : 0;
@@ -72,7 +71,7 @@ public final class PostEvents implements RequestHandler {
       // Drop the parsed events while waiting for the memory that accounts for them.
       parsed = null;
       if (!request.memory().request().reserve(requiredBytes, MEMORY_TIMEOUT)) {
-        throw ProblemException.overloaded().notAppended();
+        throw HttpErrors.OVERLOADED.notAppended().exception();
       }
       parsed = parse(request);
     }
@@ -87,7 +86,7 @@ public final class PostEvents implements RequestHandler {
     };
   }
 
-  private static ProduceBody.Parsed parse(Request request) throws InvalidJsonException {
+  private static ProduceBody.Parsed parse(Request request) {
     if (request.query().isEmpty() && !ProduceQuery.hasProduceHeaders(request.headers())) {
       return parse(request, ProduceBody.RequestParams.NONE);
     }
@@ -103,8 +102,7 @@ public final class PostEvents implements RequestHandler {
     return query.trace().applyTo(query.idempotencyKey().applyTo(parse(request, params)));
   }
 
-  private static ProduceBody.Parsed parse(Request request, ProduceBody.RequestParams params)
-      throws InvalidJsonException {
+  private static ProduceBody.Parsed parse(Request request, ProduceBody.RequestParams params) {
     return ProduceBody.read(request.body(), request.bodyLengthBytes(), params);
   }
 
@@ -118,16 +116,16 @@ public final class PostEvents implements RequestHandler {
     /**
      * Returns the response for a single event.
      *
-     * @throws ProblemException if the append failed
+     * @throws ServiceException if the append failed
      */
-    static Reply forSingleEvent(ProduceResult result) throws ProblemException {
+    static Reply forSingleEvent(ProduceResult result) {
       return switch (result.events().getFirst()) {
         case EventResult.Committed committed -> {
           JsonBuffer out = new JsonBuffer(BASE_RESPONSE_BYTES);
           EventJson.writeCommitted(out, result, committed);
           yield Reply.json(201, out);
         }
-        case EventResult.Failed failed -> throw new ProblemException(Problem.of(failed.error()));
+        case EventResult.Failed failed -> throw failed.error().exception();
       };
     }
 

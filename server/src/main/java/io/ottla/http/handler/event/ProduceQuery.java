@@ -2,9 +2,10 @@ package io.ottla.http.handler.event;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.ProducerParams;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProducerSequence;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -78,8 +79,7 @@ public record ProduceQuery(
   }
 
   /** Parses the common parameters from the query fields and the headers. */
-  public static ProduceQuery parse(Fields fields, RequestHeaders headers)
-      throws InvalidJsonException {
+  public static ProduceQuery parse(Fields fields, RequestHeaders headers) {
     return new ProduceQuery(
         fields.text("topic"),
         fields.text("cluster"),
@@ -101,13 +101,11 @@ public record ProduceQuery(
   }
 
   /** Parses the producer id and sequence number, each from either the fields or the headers. */
-  public static ProducerParams parseProducer(Fields fields, RequestHeaders headers)
-      throws InvalidJsonException {
+  public static ProducerParams parseProducer(Fields fields, RequestHeaders headers) {
     return ProducerParams.ofFields(fields).merge(parseProducerHeaders(headers));
   }
 
-  private static ProducerParams parseProducerHeaders(RequestHeaders headers)
-      throws InvalidJsonException {
+  private static ProducerParams parseProducerHeaders(RequestHeaders headers) {
     Optional<String> id = headers.first(PRODUCER_ID);
     Optional<String> sequence = headers.first(SEQUENCE);
     if (id.isEmpty() && sequence.isEmpty()) {
@@ -115,7 +113,7 @@ public record ProduceQuery(
     }
     for (String name : new String[] {PRODUCER_ID, SEQUENCE}) {
       if (headers.isRepeated(name)) {
-        throw InvalidJsonException.field(name, "\"" + name + "\" is given twice.");
+        throw ServiceError.invalid(name, "\"" + name + "\" is given twice.").exception();
       }
     }
     Map<String, String> values = new LinkedHashMap<>();
@@ -134,9 +132,9 @@ public record ProduceQuery(
    * Returns the producer id and sequence number that make retries idempotent, or empty if neither
    * is set.
    *
-   * @throws InvalidJsonException if only one of them is set
+   * @throws ServiceException if only one of them is set
    */
-  public Optional<ProducerSequence> producer() throws InvalidJsonException {
+  public Optional<ProducerSequence> producer() {
     return producerParams.toSequence();
   }
 }

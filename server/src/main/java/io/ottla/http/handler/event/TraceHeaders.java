@@ -4,7 +4,6 @@ import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ProduceBody;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.storage.record.Header;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +49,7 @@ public record TraceHeaders(List<Header> headers, List<Header> bulkHeaders) {
    * Selects headers by the {@code trace} field. By default, they are the trace context. With {@code
    * true}, all events get {@code traceparent} and {@code X-Request-Id}.
    */
-  public static TraceHeaders of(Fields fields, RequestHeaders request) throws InvalidJsonException {
+  public static TraceHeaders of(Fields fields, RequestHeaders request) {
     Optional<Boolean> trace = fields.bool("trace");
     if (trace.isEmpty()) {
       return contextOf(request);

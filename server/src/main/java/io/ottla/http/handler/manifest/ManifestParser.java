@@ -6,9 +6,9 @@ import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.registry.SchemaFields;
 import io.ottla.http.handler.webhook.WebhookRoutes;
 import io.ottla.http.handler.webhook.incoming.IncomingWebhookFields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.yaml.YamlNode;
 import io.ottla.service.admin.manifest.Manifest;
 import io.ottla.service.admin.manifest.Manifest.Location;
@@ -55,7 +55,7 @@ final class ManifestParser {
               "version"));
 
   private interface EntryParser<T> {
-    T parse(Fields fields, Location location) throws InvalidJsonException;
+    T parse(Fields fields, Location location);
   }
 
   private ManifestParser() {}
@@ -63,9 +63,9 @@ final class ManifestParser {
   /**
    * Parses a document. An empty one is an error, because it usually comes from a failed command.
    *
-   * @throws InvalidJsonException for the first error, with its line
+   * @throws ServiceException for the first error, with its line
    */
-  static Manifest parse(String yaml) throws InvalidJsonException {
+  static Manifest parse(String yaml) {
     YamlNode document;
     try {
       document = YamlNode.parse(yaml);
@@ -76,8 +76,7 @@ final class ManifestParser {
         members(document, "expected a mapping with topics, queues or webhooks");
     for (YamlNode.Field list : lists.values()) {
       if (!LISTS.contains(list.name())) {
-        throw new InvalidJsonException(
-            LISTS.unknownField("", list.name()).error().atLine(list.line()));
+        throw LISTS.unknownField("", list.name()).error().atLine(list.line()).exception();
       }
     }
     List<TopicEntry> topics =
@@ -109,8 +108,7 @@ final class ManifestParser {
       YamlNode.@Nullable Field list,
       KnownFields knownFields,
       Map<String, Integer> linesByName,
-      EntryParser<T> parser)
-      throws InvalidJsonException {
+      EntryParser<T> parser) {
     List<T> entries = new ArrayList<>();
     for (YamlNode item : itemsOf(list, "name: orders")) {
       Map<String, YamlNode.Field> members =
@@ -124,15 +122,14 @@ final class ManifestParser {
           throw fields.invalid("name", "is already used on line " + earlierLine);
         }
         entries.add(parser.parse(fields, location));
-      } catch (InvalidJsonException e) {
-        throw new InvalidJsonException(location.locate(e.error()));
+      } catch (ServiceException e) {
+        throw location.locate(e.error()).exception();
       }
     }
     return entries;
   }
 
-  private static List<YamlNode> itemsOf(YamlNode.@Nullable Field list, String example)
-      throws InvalidJsonException {
+  private static List<YamlNode> itemsOf(YamlNode.@Nullable Field list, String example) {
     if (list == null || list.value() instanceof YamlNode.Empty) {
       return List.of();
     }
@@ -143,8 +140,7 @@ final class ManifestParser {
     return sequence.items();
   }
 
-  private static Map<String, Object> valuesOf(Map<String, YamlNode.Field> members)
-      throws InvalidJsonException {
+  private static Map<String, Object> valuesOf(Map<String, YamlNode.Field> members) {
     Map<String, Object> values = new LinkedHashMap<>();
     for (YamlNode.Field member : members.values()) {
       values.put(member.name(), valueOf(member));
@@ -152,8 +148,7 @@ final class ManifestParser {
     return values;
   }
 
-  private static List<Manifest.SchemaEntry> parseSchemas(YamlNode.@Nullable Field list)
-      throws InvalidJsonException {
+  private static List<Manifest.SchemaEntry> parseSchemas(YamlNode.@Nullable Field list) {
     List<Manifest.SchemaEntry> entries = new ArrayList<>();
     Map<String, Compatibility> levels = new HashMap<>();
     for (YamlNode item : itemsOf(list, "subject: orders-value")) {
@@ -168,7 +163,7 @@ final class ManifestParser {
     return entries;
   }
 
-  private static Manifest.SchemaEntry parseSchema(YamlNode item) throws InvalidJsonException {
+  private static Manifest.SchemaEntry parseSchema(YamlNode item) {
     Map<String, YamlNode.Field> members =
         members(item, "expected an entry such as \"subject: orders-value\"");
     Location location = locationOf(item, members);
@@ -192,19 +187,18 @@ final class ManifestParser {
       }
       return new Manifest.SchemaEntry(
           SchemaFields.parseManifestEntry(fields, references), level, location);
-    } catch (InvalidJsonException e) {
-      throw new InvalidJsonException(location.locate(e.error()));
+    } catch (ServiceException e) {
+      throw location.locate(e.error()).exception();
     }
   }
 
-  private static TopicEntry parseTopic(Fields fields, Location location)
-      throws InvalidJsonException {
+  private static TopicEntry parseTopic(Fields fields, Location location) {
     return new TopicEntry(
         TopicRoutes.parseTopicRequest(fields, fields.requiredText("name")), location);
   }
 
   private static Manifest.IncomingWebhookEntry parseIncomingWebhook(
-      Fields fields, Location location) throws InvalidJsonException {
+      Fields fields, Location location) {
     return new Manifest.IncomingWebhookEntry(
         fields.requiredText("name"), IncomingWebhookFields.parse(fields), location);
   }
@@ -238,7 +232,7 @@ final class ManifestParser {
   }
 
   /** Converts the value of a field to a string, or to a list or map of strings and nulls. */
-  private static Object valueOf(YamlNode.Field field) throws InvalidJsonException {
+  private static Object valueOf(YamlNode.Field field) {
     return switch (field.value()) {
       case YamlNode.Empty _ -> throw invalid(field.line(), quote(field) + " has no value");
       case YamlNode.Scalar scalar -> scalar.text();
@@ -259,7 +253,7 @@ final class ManifestParser {
     };
   }
 
-  private static @Nullable String textOf(YamlNode node) throws InvalidJsonException {
+  private static @Nullable String textOf(YamlNode node) {
     return switch (node) {
       case YamlNode.Scalar scalar -> scalar.text();
       case YamlNode.Empty empty when empty.isExplicit() -> null;
@@ -269,16 +263,14 @@ final class ManifestParser {
     };
   }
 
-  private static Map<String, YamlNode.Field> members(YamlNode node, String typeError)
-      throws InvalidJsonException {
+  private static Map<String, YamlNode.Field> members(YamlNode node, String typeError) {
     if (!(node instanceof YamlNode.Mapping mapping)) {
       throw invalid(node.line(), typeError);
     }
     return members(mapping);
   }
 
-  private static Map<String, YamlNode.Field> members(YamlNode.Mapping mapping)
-      throws InvalidJsonException {
+  private static Map<String, YamlNode.Field> members(YamlNode.Mapping mapping) {
     Map<String, YamlNode.Field> members = new LinkedHashMap<>();
     for (YamlNode.Field member : mapping.entries()) {
       if (members.put(member.name(), member) != null) {
@@ -292,7 +284,7 @@ final class ManifestParser {
     return "\"" + ServiceError.abbreviate(field.name()) + "\"";
   }
 
-  private static InvalidJsonException invalid(int line, String detail) {
-    return new InvalidJsonException(ServiceError.invalid("yaml", detail).atLine(line));
+  private static ServiceException invalid(int line, String detail) {
+    return ServiceError.invalid("yaml", detail).atLine(line).exception();
   }
 }

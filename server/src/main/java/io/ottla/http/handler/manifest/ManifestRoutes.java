@@ -4,8 +4,6 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
@@ -59,7 +57,7 @@ public final class ManifestRoutes {
   }
 
   /** {@code POST /manifest}: creates or updates the declared resources. */
-  private Reply apply(Request request) throws InvalidJsonException, ProblemException {
+  private Reply apply(Request request) {
     Fields fields = request.fields(Set.of("cluster", "yaml", "dry_run", "force"));
     Optional<String> cluster = fields.text("cluster");
     boolean isDryRun = fields.bool("dry_run").orElse(false);
@@ -80,7 +78,7 @@ public final class ManifestRoutes {
   record ExportJson(String yaml) {}
 
   /** {@code GET /manifest}: returns the present state as a manifest. */
-  private Reply export(Request request) throws InvalidJsonException, ProblemException {
+  private Reply export(Request request) {
     Fields fields = request.fields(Set.of("cluster", "with_urls", "with_secrets"));
     boolean withSecrets = fields.bool("with_secrets").orElse(false);
     boolean withUrls = fields.bool("with_urls").orElse(withSecrets);

@@ -7,7 +7,6 @@ import io.ottla.cluster.membership.PlacementReport;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.WaitReason;
 import io.ottla.content.filter.Filter.Verdict;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
@@ -88,7 +87,7 @@ public final class GetMetrics implements RequestHandler {
   }
 
   @Override
-  public Reply handle(Request request) throws InvalidJsonException {
+  public Reply handle(Request request) {
     Optional<Set<String>> names =
         request.fields(FIELDS).text("names").map(text -> Set.copyOf(List.of(text.split(",", -1))));
     ExpositionFormatWriter writer =

@@ -2,15 +2,14 @@ package io.ottla.http.handler.page;
 
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.ContentTypes;
 import io.ottla.http.wire.response.PageFile;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.StaticBody;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.ClusterDescription;
@@ -94,7 +93,7 @@ public final class PageRoutes {
    * {@code GET /}: returns a plain-text overview with the server's status and main paths. Browsers
    * get the console instead.
    */
-  private Reply index(Request request) throws InvalidJsonException {
+  private Reply index(Request request) {
     request.fields(Set.of());
     return Reply.text(renderIndex(statusLine(request.permissions())));
   }
@@ -123,25 +122,25 @@ public final class PageRoutes {
   }
 
   /** {@code GET /favicon.ico}: returns the site icon, which browsers may cache for one day. */
-  private Reply icon(Request request) throws InvalidJsonException {
+  private Reply icon(Request request) {
     request.fields(Set.of());
     return ICON.replyTo(request.headers()).withHeader("Cache-Control", "max-age=86400");
   }
 
   /** {@code GET /openapi.yaml}: returns the OpenAPI 3.1 specification. */
-  private Reply openApi(Request request) throws InvalidJsonException {
+  private Reply openApi(Request request) {
     request.fields(Set.of());
     return OpenApiHolder.YAML.replyTo(request.headers());
   }
 
   /** {@code GET /docs}: returns the page of the API reference. */
-  private Reply docs(Request request) throws InvalidJsonException {
+  private Reply docs(Request request) {
     request.fields(Set.of());
     return REFERENCE_PAGE.replyTo(request.headers(), REFERENCE_POLICY);
   }
 
   /** {@code GET /docs/{file}}: returns a file of the reference, or the specification as JSON. */
-  private Reply docsFile(Request request) throws InvalidJsonException, ProblemException {
+  private Reply docsFile(Request request) {
     request.fields(Set.of());
     return switch (request.pathParameter(0)) {
       case "openapi.json" -> OpenApiHolder.JSON.replyTo(request.headers());
@@ -149,9 +148,7 @@ public final class PageRoutes {
       case "reference.css" -> REFERENCE_STYLES.replyTo(request.headers(), REFERENCE_POLICY);
       case "reference.js" -> REFERENCE_SCRIPT.replyTo(request.headers(), REFERENCE_POLICY);
       case "scalar.js" -> RendererHolder.SCRIPT.replyTo(request.headers(), REFERENCE_POLICY);
-      default ->
-          throw new ProblemException(
-              Problem.of(404, "route_not_found", "No such file under /docs."));
+      default -> throw new ServiceException(ErrorCode.ROUTE_NOT_FOUND, "No such file under /docs.");
     };
   }
 

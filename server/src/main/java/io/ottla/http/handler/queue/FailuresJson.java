@@ -4,7 +4,6 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.cluster.api.QueueQuery.Failures;
 import io.ottla.content.filter.Filter;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.queue.DeliveryRange;
@@ -65,7 +64,7 @@ public record FailuresJson(
     }
   }
 
-  public static FailuresJson of(ServedQueue queue) throws ProblemException {
+  public static FailuresJson of(ServedQueue queue) {
     List<Failures> byPartition = orProblem(queue.awaitLeaders(ServedQueue::failures));
     List<FailureJson> recent = new ArrayList<>();
     List<BlockingJson> blocking = new ArrayList<>();

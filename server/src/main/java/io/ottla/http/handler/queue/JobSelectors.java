@@ -4,9 +4,8 @@ import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.queue.JobSelector;
 import io.ottla.service.queue.Jobs;
 import io.ottla.service.queue.QueuePartition;
@@ -38,7 +37,7 @@ final class JobSelectors {
   private JobSelectors() {}
 
   /** Checks that there is exactly one selector, so that an unset variable selects nothing. */
-  static void validate(Fields fields) throws InvalidJsonException {
+  static void validate(Fields fields) {
     fields.rejectNull("topic", "partition", "all");
     for (String name : Stream.concat(NAMES.stream(), CONDITIONS.stream()).toList()) {
       fields.rejectNull(name);
@@ -50,10 +49,11 @@ final class JobSelectors {
     boolean hasCondition = CONDITIONS.stream().anyMatch(fields::has);
     List<String> names = NAMES.stream().filter(fields::has).toList();
     if (names.size() + (isAll ? 1 : 0) + (hasCondition ? 1 : 0) != 1) {
-      throw InvalidJsonException.field(
-          hasCondition || names.isEmpty() ? "state" : names.getFirst(),
-          "Select jobs in exactly one way: by \"id\", by \"offset\", by \"events\", by any of"
-              + " \"state\", \"key\", \"filter\" and \"error\", or with \"all\": true.");
+      throw ServiceError.invalid(
+              hasCondition || names.isEmpty() ? "state" : names.getFirst(),
+              "Select jobs in exactly one way: by \"id\", by \"offset\", by \"events\", by any of"
+                  + " \"state\", \"key\", \"filter\" and \"error\", or with \"all\": true.")
+          .exception();
     }
     for (String name : List.of("topic", "partition")) {
       if (fields.has(name) && (isAll || fields.has("events"))) {
@@ -70,7 +70,7 @@ final class JobSelectors {
   }
 
   /** Returns the queue with only the topic and the partition that the request names. */
-  static ServedQueue narrow(Fields fields, ServedQueue queue) throws InvalidJsonException {
+  static ServedQueue narrow(Fields fields, ServedQueue queue) {
     Optional<String> topic = fields.text("topic");
     OptionalInt number = fields.partition();
     ServedQueue narrowed = queue;
@@ -90,8 +90,7 @@ final class JobSelectors {
   }
 
   /** Parses fields that have passed {@link #validate}. */
-  static JobSelector parse(Fields fields, ServedQueue queue)
-      throws InvalidJsonException, ProblemException {
+  static JobSelector parse(Fields fields, ServedQueue queue) {
     if (fields.has("id")) {
       return new JobSelector.ById(fields.requiredText("id"));
     }
@@ -115,8 +114,7 @@ final class JobSelectors {
         fields.text("error"));
   }
 
-  private static JobSelector parsePositions(List<Fields> events, ServedQueue queue)
-      throws InvalidJsonException {
+  private static JobSelector parsePositions(List<Fields> events, ServedQueue queue) {
     List<Jobs.Position> positions = new ArrayList<>();
     for (Fields event : events) {
       int number = event.partition().orElseThrow(() -> event.missing("partition"));

@@ -6,8 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -67,7 +65,7 @@ public final class QueueKeyRoutes {
 
   /** A key is part of an event, so it is included only for a principal that may consume it. */
   static List<BlockedKeyJson> blockedKeys(
-      Services services, Permissions permissions, ServedQueue queue) throws ProblemException {
+      Services services, Permissions permissions, ServedQueue queue) {
     List<BlockedKeyJson> keys = new ArrayList<>();
     for (KeyBacklog backlog : orProblem(queue.awaitLeaders(ScannedQueues::largestBacklogs))) {
       Optional<byte[]> key =
@@ -84,7 +82,7 @@ public final class QueueKeyRoutes {
     return keys;
   }
 
-  private Reply clear(Request request) throws InvalidJsonException, ProblemException {
+  private Reply clear(Request request) {
     Fields fields = request.fields(Set.of("cluster", "topic", "key", "key_base64"));
     fields.rejectNull("topic");
     ServedQueue queue = QueueRoutes.findQueue(services, request, fields, MANAGE_QUEUE);

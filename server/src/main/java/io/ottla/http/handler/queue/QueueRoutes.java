@@ -10,13 +10,12 @@ import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
@@ -89,8 +88,7 @@ public final class QueueRoutes {
       @JsonInclude(Include.NON_ABSENT) Optional<Map<String, CountsJson>> byTopic) {
     /** Describes a queue. The response to a change omits the counts by topic. */
     public static QueueJson of(
-        Services services, Permissions permissions, ServedQueue servedQueue, boolean isChange)
-        throws ProblemException {
+        Services services, Permissions permissions, ServedQueue servedQueue, boolean isChange) {
       Queue queue = servedQueue.queue();
       QueueSettings settings = queue.settings();
       QueueCounts counts = orProblem(servedQueue.awaitLeaders(ServedQueue::totalCounts));
@@ -121,8 +119,7 @@ public final class QueueRoutes {
           isChange ? Optional.empty() : Optional.of(countsByTopic(servedQueue)));
     }
 
-    private static Map<String, CountsJson> countsByTopic(ServedQueue queue)
-        throws ProblemException {
+    private static Map<String, CountsJson> countsByTopic(ServedQueue queue) {
       Map<String, CountsJson> byTopic = new LinkedHashMap<>();
       for (Topic topic : queue.topics()) {
         byTopic.put(topic.name(), CountsJson.of(queue.forTopic(topic)));
@@ -149,7 +146,7 @@ public final class QueueRoutes {
       long filterErrors,
       boolean stalled,
       Optional<Instant> oldestAt) {
-    static CountsJson of(ServedQueue queue) throws ProblemException {
+    static CountsJson of(ServedQueue queue) {
       return of(queue, orProblem(queue.awaitLeaders(ServedQueue::counts)));
     }
 
@@ -175,7 +172,7 @@ public final class QueueRoutes {
     }
   }
 
-  private Reply create(Request request) throws InvalidJsonException, ProblemException {
+  private Reply create(Request request) {
     Fields fields =
         request.fields(
             withRetryFields(
@@ -202,8 +199,7 @@ public final class QueueRoutes {
   }
 
   public static ServedQueue create(
-      Queues queues, Fields fields, QueueSettings defaults, Optional<Webhook> webhook)
-      throws InvalidJsonException, ProblemException {
+      Queues queues, Fields fields, QueueSettings defaults, Optional<Webhook> webhook) {
     String name = fields.requiredText("name");
     List<String> topics = parseTopics(fields);
     QueueSettings settings = parseSettingsUpdate(fields).apply(defaults);
@@ -211,7 +207,7 @@ public final class QueueRoutes {
   }
 
   /** Waits until a changed queue can be described. Otherwise the error says that it was saved. */
-  public static ServedQueue awaitSaved(ServiceResult<ServedQueue> change) throws ProblemException {
+  public static ServedQueue awaitSaved(ServiceResult<ServedQueue> change) {
     ServedQueue saved = orProblem(change);
     String context = saved.queue().name() + " was saved, but not all of its partitions are ready";
     return orProblem(saved.awaitReady().mapError(error -> error.withContext(context)));
@@ -221,8 +217,7 @@ public final class QueueRoutes {
    * Returns a function that applies the settings in the request and leaves the others unchanged.
    * The exception is a default retry policy, which follows a change of {@code order}.
    */
-  public static UnaryOperator<QueueSettings> parseSettingsUpdate(Fields fields)
-      throws InvalidJsonException {
+  public static UnaryOperator<QueueSettings> parseSettingsUpdate(Fields fields) {
     Optional<Long> fromMs = fields.startFrom("from").map(QueueRoutes::fromMs);
     var leaseMs =
         fields.integer("lease_ms", QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
@@ -265,7 +260,7 @@ public final class QueueRoutes {
     return fields;
   }
 
-  public static List<String> parseTopics(Fields fields) throws InvalidJsonException {
+  public static List<String> parseTopics(Fields fields) {
     List<String> topics = fields.texts("topics");
     if (topics.isEmpty() || topics.size() > Queues.MAX_TOPICS) {
       throw fields.invalid("topics", "must list 1 to " + Queues.MAX_TOPICS + " topics");
@@ -274,7 +269,7 @@ public final class QueueRoutes {
   }
 
   /** Returns the {@code owner} field, or empty if it is absent. */
-  public static Optional<Owner> parseOwner(Fields fields) throws InvalidJsonException {
+  public static Optional<Owner> parseOwner(Fields fields) {
     Optional<String> text = fields.text("owner");
     Optional<Owner> owner = text.flatMap(Owner::parse);
     if (text.isPresent() && owner.isEmpty()) {
@@ -291,7 +286,7 @@ public final class QueueRoutes {
     };
   }
 
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "topic", "webhooks", "limit", "cursor"));
     Optional<String> topic = fields.text("topic");
     boolean includesWebhooks = fields.bool("webhooks").orElse(true);
@@ -306,7 +301,7 @@ public final class QueueRoutes {
     for (ServedQueue queue : ServedQueue.batched(page.items())) {
       try {
         queues.add(QueueJson.of(services, request.permissions(), queue, false));
-      } catch (ProblemException e) {
+      } catch (ServiceException e) {
         // A queue that was deleted meanwhile is omitted.
         if (queue.refresh().isPresent()) {
           throw e;
@@ -321,7 +316,7 @@ public final class QueueRoutes {
     return PageRequest.keyOf(queue.cluster().name(), queue.queue().name());
   }
 
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     Fields fields = request.fields(Set.of("cluster"));
     return Reply.json(
         200,
@@ -332,7 +327,7 @@ public final class QueueRoutes {
             false));
   }
 
-  private Reply alter(Request request) throws InvalidJsonException, ProblemException {
+  private Reply alter(Request request) {
     Fields fields =
         request.fields(
             withRetryFields(
@@ -365,7 +360,7 @@ public final class QueueRoutes {
     return Reply.json(200, QueueJson.of(services, request.permissions(), awaitSaved(result), true));
   }
 
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     Fields fields = request.fields(Set.of("cluster", "force"));
     boolean isForced = fields.bool("force").orElse(false);
     ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
@@ -373,7 +368,7 @@ public final class QueueRoutes {
     return Reply.noContent();
   }
 
-  private Reply backfill(Request request) throws InvalidJsonException, ProblemException {
+  private Reply backfill(Request request) {
     ServedQueue queue =
         findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
     return Reply.json(200, orProblem(BackfillEvents.run(queue)));
@@ -381,8 +376,7 @@ public final class QueueRoutes {
 
   /** Looks up the queue named in the path and authorizes the action on it. */
   public static ServedQueue findQueue(
-      Services services, Request request, Fields fields, Action action)
-      throws InvalidJsonException, ProblemException {
+      Services services, Request request, Fields fields, Action action) {
     return orProblem(
         services
             .queues(request.permissions(), action)

@@ -1,8 +1,11 @@
 package io.ottla.http.handler.registry;
 
 import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 
 /** Adds the members of Confluent's errors to problem documents. Stateless. */
 public final class RegistryErrors {
@@ -47,11 +50,12 @@ public final class RegistryErrors {
   }
 
   /** Returns an error for which Confluent has a more specific code than Ottla. */
-  static ProblemException withCode(int confluentCode, Problem problem) {
-    return new ProblemException(problem.with(ERROR_CODE, confluentCode));
+  static ServiceException withCode(int confluentCode, ServiceError error) {
+    return error.with(new ErrorDetail.ConfluentCode(confluentCode)).exception();
   }
 
-  static ProblemException invalid(int confluentCode, String detail) {
-    return withCode(confluentCode, Problem.of(422, "invalid_request", detail));
+  static ServiceException invalid(int confluentCode, String detail) {
+    ServiceError error = ServiceError.of(ErrorCode.INVALID_REQUEST, detail);
+    return withCode(confluentCode, error.with(new ErrorDetail.HttpStatus(422)));
   }
 }

@@ -3,15 +3,14 @@ package io.ottla.http.handler.registry;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.schema.Registration;
@@ -44,17 +43,16 @@ record RegistryRequest(Request http, Schemas schemas) {
     return http.pathParameters().size() > 1 ? http.pathParameter(1) : SchemaRegistry.DEFAULTS;
   }
 
-  int schemaId() throws ProblemException {
+  int schemaId() {
     OptionalInt id = pathInteger(1);
     if (id.isEmpty()) {
-      throw new ProblemException(
-          Problem.of(ServiceError.of(ErrorCode.SCHEMA_NOT_FOUND, "Schema not found.")));
+      throw new ServiceException(ErrorCode.SCHEMA_NOT_FOUND, "Schema not found.");
     }
     return id.getAsInt();
   }
 
   /** Returns the version number in the path, or empty for the latest. */
-  OptionalInt versionNumber() throws ProblemException {
+  OptionalInt versionNumber() {
     String text = http.pathParameter(2);
     OptionalInt number = pathInteger(2);
     if (number.orElse(0) == 0 && !text.equals("latest") && !text.equals("-1")) {
@@ -79,11 +77,11 @@ record RegistryRequest(Request http, Schemas schemas) {
   }
 
   /** Returns a boolean query parameter. Python's client capitalizes it. */
-  boolean flag(String name) throws InvalidJsonException {
+  boolean flag(String name) {
     return parameter(name).bool(name).orElse(false);
   }
 
-  private Fields parameter(String name) throws InvalidJsonException {
+  private Fields parameter(String name) {
     Map<String, Object> values =
         http.query().containsKey(name)
             ? Map.of(name, text(name).toLowerCase(Locale.ROOT))
@@ -91,12 +89,12 @@ record RegistryRequest(Request http, Schemas schemas) {
     return Fields.ofUntyped(values, KnownFields.of(Set.of(name)));
   }
 
-  boolean wantsOnlyDeleted() throws InvalidJsonException {
+  boolean wantsOnlyDeleted() {
     return flag("deletedOnly") || flag("deleted_only");
   }
 
   /** Selects versions by whether they are soft-deleted. */
-  Predicate<SubjectVersion> versionFilter() throws InvalidJsonException {
+  Predicate<SubjectVersion> versionFilter() {
     boolean includeDeleted = flag("deleted");
     return wantsOnlyDeleted()
         ? SubjectVersion::deleted
@@ -110,35 +108,35 @@ record RegistryRequest(Request http, Schemas schemas) {
   }
 
   /** Applies {@code offset} and {@code limit}, for which -1 and 0 mean unlimited. */
-  <T> List<T> page(Stream<T> items) throws InvalidJsonException {
+  <T> List<T> page(Stream<T> items) {
     int offset = parameter("offset").integer("offset", 0, Integer.MAX_VALUE).orElse(0);
     int limit = parameter("limit").integer("limit", -1, Integer.MAX_VALUE).orElse(-1);
     return items.skip(offset).limit(limit > 0 ? limit : Integer.MAX_VALUE).toList();
   }
 
   /** Parses the body, and rejects all other fields. */
-  Fields body(String... knownFields) throws InvalidJsonException {
+  Fields body(String... knownFields) {
     return http.bodyFields(KnownFields.of(Set.of(knownFields)));
   }
 
   /** Parses a body that has a schema, after reserving memory for its command. */
-  Registration registration() throws InvalidJsonException, ProblemException {
+  Registration registration() {
     reserve(http.memory().request(), 2L * http.bodyLengthBytes());
     return SchemaFields.parseBody(subject(), http);
   }
 
   /** Reserves memory for a response with one schema, before it is built. */
-  void reserveResponse(SchemaDefinition definition) throws ProblemException {
+  void reserveResponse(SchemaDefinition definition) {
     reserve(http.memory().response(), definition.sizeBytes());
   }
 
-  private static void reserve(MemoryReservation memory, long bytes) throws ProblemException {
+  private static void reserve(MemoryReservation memory, long bytes) {
     if (!memory.reserve(bytes, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT)) {
-      throw ProblemException.overloaded();
+      throw HttpErrors.OVERLOADED.exception();
     }
   }
 
-  SchemaRegistry currentRegistry() throws ProblemException {
+  SchemaRegistry currentRegistry() {
     return orProblem(schemas.current(cluster()));
   }
 

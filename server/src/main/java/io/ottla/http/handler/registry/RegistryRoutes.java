@@ -4,8 +4,6 @@ import static io.ottla.http.handler.registry.RegistryJson.reply;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.content.schema.SchemaFormat;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
@@ -27,7 +25,7 @@ public final class RegistryRoutes {
   private final Services services;
 
   private interface Handler {
-    Reply handle(RegistryRequest request) throws InvalidJsonException, ProblemException;
+    Reply handle(RegistryRequest request);
   }
 
   public RegistryRoutes(Services services) {

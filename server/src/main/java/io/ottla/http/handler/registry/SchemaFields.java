@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.content.schema.SchemaFormat;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.state.schema.SchemaDefinition;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ public final class SchemaFields {
 
   private SchemaFields() {}
 
-  static Registration parseBody(String subject, Request request) throws InvalidJsonException {
+  static Registration parseBody(String subject, Request request) {
     Fields fields = request.bodyFields(BODY);
     // Confluent's Java client sends -1 and 0 for absent values.
     int id = fields.integer("id", -1, Integer.MAX_VALUE).orElse(-1);
@@ -69,8 +69,8 @@ public final class SchemaFields {
   }
 
   /** Parses an entry of a manifest, whose values are untyped and whose metadata is a string. */
-  public static Registration parseManifestEntry(Fields fields, List<Map<String, Object>> references)
-      throws InvalidJsonException {
+  public static Registration parseManifestEntry(
+      Fields fields, List<Map<String, Object>> references) {
     List<Fields> referenceFields = new ArrayList<>();
     for (Map<String, Object> reference : references) {
       referenceFields.add(Fields.ofUntyped(reference, REFERENCE));
@@ -90,8 +90,7 @@ public final class SchemaFields {
    * @param metadata the output of {@link #normalizeObject}
    */
   private static SchemaDefinition parse(
-      Fields fields, String typeField, List<Fields> referenceFields, Optional<String> metadata)
-      throws InvalidJsonException {
+      Fields fields, String typeField, List<Fields> referenceFields, Optional<String> metadata) {
     String typeName = fields.text(typeField).orElse(SchemaFormat.AVRO.name());
     SchemaFormat type =
         constantNamed(SchemaFormat.class, typeName)
@@ -143,8 +142,7 @@ public final class SchemaFields {
     return value.isArray() && value.valueStream().allMatch(JsonNode::isString);
   }
 
-  private static SchemaDefinition.Reference parseReference(Fields fields)
-      throws InvalidJsonException {
+  private static SchemaDefinition.Reference parseReference(Fields fields) {
     String name = fields.requiredText("name");
     if (name.length() > MAX_NAME_CHARS) {
       throw fields.invalid("name", "must have at most " + MAX_NAME_CHARS + " characters");
@@ -164,8 +162,7 @@ public final class SchemaFields {
   }
 
   /** Extracts an object from a valid body, because {@link Fields} does not keep deep values. */
-  private static Optional<String> nestedObject(Request request, Fields fields, String name)
-      throws InvalidJsonException {
+  private static Optional<String> nestedObject(Request request, Fields fields, String name) {
     if (!fields.has(name)) {
       return Optional.empty();
     }
@@ -186,8 +183,7 @@ public final class SchemaFields {
   }
 
   /** Sorts a JSON object and removes its empty members. Returns empty if none remains. */
-  private static Optional<String> normalizeObject(Fields fields, String name, String json)
-      throws InvalidJsonException {
+  private static Optional<String> normalizeObject(Fields fields, String name, String json) {
     if (json.length() > MAX_METADATA_CHARS) {
       throw fields.invalid(name, "must have at most " + MAX_METADATA_CHARS + " characters");
     }
@@ -204,8 +200,9 @@ public final class SchemaFields {
     return object.isEmpty() ? Optional.empty() : Optional.of(MAPPER.writeValueAsString(object));
   }
 
-  private static InvalidJsonException invalidSchema(String field, String reason) {
-    return new InvalidJsonException(
-        ServiceError.of(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + reason).inField(field));
+  private static ServiceException invalidSchema(String field, String reason) {
+    return ServiceError.of(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + reason)
+        .inField(field)
+        .exception();
   }
 }

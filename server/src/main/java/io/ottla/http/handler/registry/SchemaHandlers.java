@@ -3,9 +3,6 @@ package io.ottla.http.handler.registry;
 import static io.ottla.http.handler.registry.RegistryJson.reply;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.admin.schema.SchemaQueries;
@@ -23,7 +20,7 @@ import java.util.stream.Stream;
 final class SchemaHandlers {
   private SchemaHandlers() {}
 
-  static Reply list(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply list(RegistryRequest request) {
     SchemaRegistry registry = request.currentRegistry();
     Predicate<SubjectVersion> filter = request.versionFilter();
     boolean latestOnly = request.flag("latestOnly");
@@ -43,7 +40,7 @@ final class SchemaHandlers {
     return reply(documents);
   }
 
-  static Reply describe(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply describe(RegistryRequest request) {
     SchemaRegistry registry = resolve(request);
     SchemaDefinition definition = normalized(request, registry, find(request, registry));
     Map<String, Object> document = RegistryJson.schema(definition, definition.text());
@@ -54,22 +51,21 @@ final class SchemaHandlers {
     return reply(document);
   }
 
-  static Reply text(RegistryRequest request) throws ProblemException {
+  static Reply text(RegistryRequest request) {
     SchemaRegistry registry = resolve(request);
     return Reply.text(normalized(request, registry, find(request, registry)).text());
   }
 
-  static Reply subjects(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply subjects(RegistryRequest request) {
     return reply(request.page(versionsWithId(request).map(SubjectVersion::subject).distinct()));
   }
 
-  static Reply versions(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply versions(RegistryRequest request) {
     return reply(request.page(versionsWithId(request).map(RegistryJson::subjectAndNumber)));
   }
 
   /** Returns a version's text in the requested format, and reserves memory for the response. */
-  static String textOf(RegistryRequest request, SchemaRegistry registry, SubjectVersion version)
-      throws ProblemException {
+  static String textOf(RegistryRequest request, SchemaRegistry registry, SubjectVersion version) {
     RegisteredSchema schema = version.schema();
     if (SchemaQueries.mayStandInForAnother(registry, version)) {
       return normalized(request, registry, schema).text();
@@ -79,8 +75,7 @@ final class SchemaHandlers {
   }
 
   private static SchemaDefinition normalized(
-      RegistryRequest request, SchemaRegistry registry, RegisteredSchema schema)
-      throws ProblemException {
+      RegistryRequest request, SchemaRegistry registry, RegisteredSchema schema) {
     SchemaDefinition definition =
         orProblem(SchemaQueries.normalized(registry, schema, wantsSerialized(request)));
     prepareResponse(request, definition);
@@ -91,30 +86,26 @@ final class SchemaHandlers {
     return request.text("format").equals("serialized");
   }
 
-  private static void prepareResponse(RegistryRequest request, SchemaDefinition definition)
-      throws ProblemException {
+  private static void prepareResponse(RegistryRequest request, SchemaDefinition definition) {
     if (request.text("format").equals("resolved") && !definition.references().isEmpty()) {
-      throw new ProblemException(
-          Problem.of(ServiceError.invalid("format", "the format \"resolved\" is not supported")));
+      throw ServiceError.invalid("format", "the format \"resolved\" is not supported").exception();
     }
     request.reserveResponse(definition);
   }
 
-  private static Stream<SubjectVersion> versionsWithId(RegistryRequest request)
-      throws InvalidJsonException, ProblemException {
+  private static Stream<SubjectVersion> versionsWithId(RegistryRequest request) {
     SchemaRegistry registry = request.currentRegistry();
     return registry.versionsOf(find(request, registry).id()).stream()
         .filter(request.versionFilter());
   }
 
-  private static SchemaRegistry resolve(RegistryRequest request) throws ProblemException {
+  private static SchemaRegistry resolve(RegistryRequest request) {
     int id = request.schemaId();
     return orProblem(
         request.schemas().resolve(request.cluster(), registry -> registry.schema(id).isPresent()));
   }
 
-  private static RegisteredSchema find(RegistryRequest request, SchemaRegistry registry)
-      throws ProblemException {
+  private static RegisteredSchema find(RegistryRequest request, SchemaRegistry registry) {
     return orProblem(SchemaQueries.schema(registry, request.schemaId()));
   }
 }

@@ -4,10 +4,9 @@ import static io.ottla.http.handler.registry.RegistryJson.reply;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.schema.SchemaPlanner;
 import io.ottla.state.schema.Compatibility;
@@ -27,7 +26,7 @@ final class SettingsHandlers {
 
   private SettingsHandlers() {}
 
-  static Reply config(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply config(RegistryRequest request) {
     SchemaRegistry registry = request.currentRegistry();
     SubjectSettings own = registry.ownSettings(request.subject());
     requireOwn(
@@ -38,7 +37,7 @@ final class SettingsHandlers {
         RegistryJson.config(registry.effectiveSettings(request.subject()), COMPATIBILITY_LEVEL));
   }
 
-  static Reply updateConfig(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply updateConfig(RegistryRequest request) {
     Fields fields = request.body(COMPATIBILITY, COMPATIBILITY_LEVEL, "normalize");
     Optional<String> name =
         fields.text(fields.has(COMPATIBILITY) ? COMPATIBILITY : COMPATIBILITY_LEVEL);
@@ -54,12 +53,12 @@ final class SettingsHandlers {
     return reply(RegistryJson.config(update, COMPATIBILITY));
   }
 
-  static Reply resetConfig(RegistryRequest request) throws ProblemException {
+  static Reply resetConfig(RegistryRequest request) {
     var plan = configure(request, own -> SubjectSettings.INHERITED.withMode(own.mode()));
     return reply(RegistryJson.config(plan.result(), COMPATIBILITY_LEVEL));
   }
 
-  static Reply mode(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply mode(RegistryRequest request) {
     SchemaRegistry registry = request.currentRegistry();
     requireOwn(
         request,
@@ -68,7 +67,7 @@ final class SettingsHandlers {
     return reply(Map.of(MODE, registry.mode(request.subject())));
   }
 
-  static Reply updateMode(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply updateMode(RegistryRequest request) {
     String name = request.body(MODE).text(MODE).orElse("");
     RegistryMode mode = SchemaFields.constantNamed(RegistryMode.class, name).orElse(null);
     if (mode == null) {
@@ -83,13 +82,13 @@ final class SettingsHandlers {
     return reply(Map.of(MODE, mode));
   }
 
-  static Reply resetMode(RegistryRequest request) throws ProblemException {
+  static Reply resetMode(RegistryRequest request) {
     var plan = configure(request, own -> own.withMode(Optional.empty()));
     return reply(Map.of(MODE, plan.result().mode().orElseThrow()));
   }
 
   private static SchemaPlanner.Plan<SubjectSettings> configure(
-      RegistryRequest request, UnaryOperator<SubjectSettings> update) throws ProblemException {
+      RegistryRequest request, UnaryOperator<SubjectSettings> update) {
     return orProblem(
         request.change(
             OperationType.SCHEMA_CONFIGURE,
@@ -97,16 +96,14 @@ final class SettingsHandlers {
   }
 
   /** Fails if a subject inherits a setting, unless the request asks for the inherited value. */
-  private static void requireOwn(RegistryRequest request, boolean isOwn, int confluentCode)
-      throws InvalidJsonException, ProblemException {
+  private static void requireOwn(RegistryRequest request, boolean isOwn, int confluentCode) {
     if (!request.flag("defaultToGlobal")
         && !isOwn
         && !request.subject().equals(SchemaRegistry.DEFAULTS)) {
       throw RegistryErrors.withCode(
           confluentCode,
-          Problem.of(
-              404,
-              "setting_inherited",
+          ServiceError.of(
+              ErrorCode.SETTING_INHERITED,
               "The subject inherits this setting. Set defaultToGlobal=true to get its value."));
     }
   }

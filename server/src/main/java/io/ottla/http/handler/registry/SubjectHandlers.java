@@ -3,9 +3,6 @@ package io.ottla.http.handler.registry;
 import static io.ottla.http.handler.registry.RegistryJson.reply;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -26,7 +23,7 @@ final class SubjectHandlers {
 
   private SubjectHandlers() {}
 
-  static Reply list(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply list(RegistryRequest request) {
     SchemaRegistry registry = request.currentRegistry();
     boolean includeLive = !request.wantsOnlyDeleted();
     boolean includeDeleted = request.flag("deleted") || !includeLive;
@@ -38,7 +35,7 @@ final class SubjectHandlers {
     return reply(request.page(names));
   }
 
-  static Reply versions(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply versions(RegistryRequest request) {
     boolean includeDeleted = request.flag("deleted") || request.wantsOnlyDeleted();
     List<SubjectVersion> versions =
         orProblem(
@@ -48,19 +45,18 @@ final class SubjectHandlers {
             versions.stream().filter(request.versionFilter()).map(SubjectVersion::number)));
   }
 
-  static Reply describeVersion(RegistryRequest request)
-      throws InvalidJsonException, ProblemException {
+  static Reply describeVersion(RegistryRequest request) {
     SchemaRegistry registry = resolveVersion(request);
     return describe(request, registry, findVersion(request, registry, request.flag("deleted")));
   }
 
-  static Reply text(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply text(RegistryRequest request) {
     SchemaRegistry registry = resolveVersion(request);
     SubjectVersion version = findVersion(request, registry, request.flag("deleted"));
     return Reply.text(SchemaHandlers.textOf(request, registry, version));
   }
 
-  static Reply referrers(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply referrers(RegistryRequest request) {
     SchemaRegistry registry = request.currentRegistry();
     SubjectVersion target = findVersion(request, registry, request.versionNumber().isPresent());
     Stream<SubjectVersion> referrers =
@@ -70,13 +66,13 @@ final class SubjectHandlers {
     return reply(request.page(referrers.map(SubjectVersion::schemaId).distinct()));
   }
 
-  static Reply register(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply register(RegistryRequest request) {
     Registration registration = request.registration();
     var plan = orProblem(request.schemas().register(request.cluster(), registration));
     return reply(RegistryJson.registered(plan.result(), registration.definition()));
   }
 
-  static Reply lookUp(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply lookUp(RegistryRequest request) {
     Registration wanted = request.registration();
     SchemaRegistry registry = orProblem(request.schemas().resolve(request.cluster(), wanted));
     SubjectVersion version =
@@ -86,16 +82,14 @@ final class SubjectHandlers {
     return describe(request, registry, version);
   }
 
-  static Reply checkAgainstSubject(RegistryRequest request)
-      throws InvalidJsonException, ProblemException {
+  static Reply checkAgainstSubject(RegistryRequest request) {
     Registration candidate = request.registration();
     SchemaRegistry registry = request.currentRegistry();
     return check(registry, candidate, registry.subject(request.subject()).liveVersions());
   }
 
   /** Any valid schema is compatible with the latest version of an unknown subject. */
-  static Reply checkAgainstVersion(RegistryRequest request)
-      throws InvalidJsonException, ProblemException {
+  static Reply checkAgainstVersion(RegistryRequest request) {
     Registration candidate = request.registration();
     SchemaRegistry registry = request.currentRegistry();
     List<SubjectVersion> versions =
@@ -106,8 +100,7 @@ final class SubjectHandlers {
   }
 
   private static Reply check(
-      SchemaRegistry registry, Registration candidate, List<SubjectVersion> versions)
-      throws ProblemException {
+      SchemaRegistry registry, Registration candidate, List<SubjectVersion> versions) {
     List<String> reasons =
         orProblem(
             SchemaQueries.incompatibilities(
@@ -115,27 +108,26 @@ final class SubjectHandlers {
     return reply(new Verdict(reasons.isEmpty(), reasons));
   }
 
-  static Reply delete(RegistryRequest request) throws InvalidJsonException, ProblemException {
+  static Reply delete(RegistryRequest request) {
     boolean permanent = request.flag("permanent");
     var result =
         request.change(
             OperationType.SCHEMA_DELETE,
             planner -> planner.deleteSubject(request.subject(), permanent));
     if (result instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      Problem problem = Problem.of(error);
+
       throw switch (error.code()) {
         case SCHEMA_SOFT_DELETED ->
-            RegistryErrors.withCode(RegistryErrors.SUBJECT_SOFT_DELETED, problem);
+            RegistryErrors.withCode(RegistryErrors.SUBJECT_SOFT_DELETED, error);
         case SCHEMA_NOT_SOFT_DELETED ->
-            RegistryErrors.withCode(RegistryErrors.SUBJECT_NOT_SOFT_DELETED, problem);
-        default -> new ProblemException(problem);
+            RegistryErrors.withCode(RegistryErrors.SUBJECT_NOT_SOFT_DELETED, error);
+        default -> error.exception();
       };
     }
     return reply(orProblem(result).result());
   }
 
-  static Reply deleteVersion(RegistryRequest request)
-      throws InvalidJsonException, ProblemException {
+  static Reply deleteVersion(RegistryRequest request) {
     boolean permanent = request.flag("permanent");
     OptionalInt number = request.versionNumber();
     var plan =
@@ -147,13 +139,12 @@ final class SubjectHandlers {
   }
 
   private static Reply describe(
-      RegistryRequest request, SchemaRegistry registry, SubjectVersion version)
-      throws ProblemException {
+      RegistryRequest request, SchemaRegistry registry, SubjectVersion version) {
     return reply(RegistryJson.version(version, SchemaHandlers.textOf(request, registry, version)));
   }
 
   /** Deserializers fetch references by number. Only the latest version needs a read barrier. */
-  private static SchemaRegistry resolveVersion(RegistryRequest request) throws ProblemException {
+  private static SchemaRegistry resolveVersion(RegistryRequest request) {
     OptionalInt number = request.versionNumber();
     Predicate<SchemaRegistry> isPresent =
         registry ->
@@ -164,8 +155,7 @@ final class SubjectHandlers {
   }
 
   private static SubjectVersion findVersion(
-      RegistryRequest request, SchemaRegistry registry, boolean includeDeleted)
-      throws ProblemException {
+      RegistryRequest request, SchemaRegistry registry, boolean includeDeleted) {
     return orProblem(
         SchemaQueries.version(
             registry, request.subject(), request.versionNumber(), includeDeleted));

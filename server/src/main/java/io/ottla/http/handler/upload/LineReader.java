@@ -2,18 +2,17 @@ package io.ottla.http.handler.upload;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.codec.LineParser;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -107,26 +106,19 @@ final class LineReader implements Runnable {
 
   @Override
   public void run() {
-    Optional<Problem> problem =
-        Optional.of(
-            new Problem(
-                500,
-                "internal_error",
-                false,
-                "Internal server error. See the server log for details.",
-                Map.of()));
+    Optional<ServiceError> error = Optional.of(HttpErrors.INTERNAL);
     try {
-      problem = readAll();
+      error = readAll();
       flushEvents();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      chunks.endInput(problem);
+      chunks.endInput(error);
     }
   }
 
   /** Reads the body. Returns the error that stopped the reader, or empty if there was none. */
-  private Optional<Problem> readAll() throws InterruptedException {
+  private Optional<ServiceError> readAll() throws InterruptedException {
     try {
       int bytesRead = 0;
       while (bytesRead >= 0 && !body.isAbandoned()) {
@@ -142,14 +134,12 @@ final class LineReader implements Runnable {
         parseLine(limit);
       }
       return Optional.empty();
-    } catch (ProblemException e) {
-      return Optional.of(e.problem());
-    } catch (InvalidJsonException e) {
-      return Optional.of(Problem.of(e.error()).with("line", lineIndex + 1));
+    } catch (ServiceException e) {
+      return Optional.of(e.error());
     }
   }
 
-  private void parseLines() throws InvalidJsonException, InterruptedException {
+  private void parseLines() throws InterruptedException {
     for (int lineEnd = findLineEnd(); lineEnd >= 0; lineEnd = findLineEnd()) {
       if (!isDroppingLine) {
         parseLine(lineEnd);
@@ -181,7 +171,7 @@ final class LineReader implements Runnable {
   }
 
   /** Parses the current line, which ends at {@code lineEnd} (exclusive). */
-  private void parseLine(int lineEnd) throws InvalidJsonException, InterruptedException {
+  private void parseLine(int lineEnd) throws InterruptedException {
     int from = LineParser.trimStart(buffer, lineStart, lineEnd, lineIndex == 0);
     int to = LineParser.trimEnd(buffer, from, lineEnd);
     if (from == to) {
@@ -202,29 +192,28 @@ final class LineReader implements Runnable {
     parsedBytes += sizeBytes;
   }
 
-  private @Nullable Event parseOrSkip(int from, int to) throws InvalidJsonException {
+  private @Nullable Event parseOrSkip(int from, int to) {
     try {
       if (to - from > maxLineBytes) {
         throw lineTooLong();
       }
       return parser.parse(buffer, from, to);
-    } catch (InvalidJsonException e) {
+    } catch (ServiceException e) {
       skipOrThrow(e);
       return null;
     }
   }
 
-  private void skipOrThrow(InvalidJsonException e) throws InvalidJsonException {
+  private void skipOrThrow(ServiceException e) {
     if (!skipped.trySkip(lineIndex, e.error())) {
-      throw e;
+      throw e.error().with(new ErrorDetail.Line(lineIndex + 1)).exception();
     }
   }
 
-  private InvalidJsonException lineTooLong() {
-    return new InvalidJsonException(
-        ServiceError.of(
-            ErrorCode.RECORD_TOO_LARGE,
-            "The line exceeds the limit of " + maxLineBytes / MIB + " MiB."));
+  private ServiceException lineTooLong() {
+    return new ServiceException(
+        ErrorCode.RECORD_TOO_LARGE,
+        "The line exceeds the limit of " + maxLineBytes / MIB + " MiB.");
   }
 
   private void flushEvents() throws InterruptedException {
@@ -244,7 +233,7 @@ final class LineReader implements Runnable {
   }
 
   /** Compacts or replaces a full buffer, preserving the incomplete last line. */
-  private void compactOrGrowBuffer() throws ProblemException, InterruptedException {
+  private void compactOrGrowBuffer() throws InterruptedException {
     int tailBytes = limit - lineStart;
     boolean longLine = tailBytes > buffer.length / 2;
     if (!longLine && buffer.length <= TARGET_BUFFER_BYTES && chunks.isIdle()) {
@@ -280,11 +269,11 @@ final class LineReader implements Runnable {
     lineStart = 0;
   }
 
-  private void awaitMemory(int bytes) throws ProblemException, InterruptedException {
+  private void awaitMemory(int bytes) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + MEMORY_TIMEOUT.toNanos();
     while (!memory.tryReserve(bytes)) {
       if (body.isAbandoned() || System.nanoTime() - deadlineNanos > 0) {
-        throw ProblemException.overloaded();
+        throw HttpErrors.OVERLOADED.exception();
       }
       Thread.sleep(MEMORY_RETRY_INTERVAL);
     }

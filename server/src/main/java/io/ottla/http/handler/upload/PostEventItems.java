@@ -3,9 +3,7 @@ package io.ottla.http.handler.upload;
 import io.ottla.http.codec.JsonItems;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ProduceBody;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
@@ -45,16 +43,14 @@ public final class PostEventItems implements RequestHandler {
   }
 
   @Override
-  public Reply handle(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  public Reply handle(Request request) throws InterruptedException {
     boolean isArrayRequest =
         JsonItems.isArray(request.body(), request.bodyLengthBytes())
             || request.query().containsKey(UploadQuery.ITEMS);
     return isArrayRequest ? publish(request) : fallback.handle(request);
   }
 
-  private Reply publish(Request request)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  private Reply publish(Request request) throws InterruptedException {
     UploadQuery query = UploadQuery.ofItems(request);
     ProduceStream stream =
         RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
@@ -66,17 +62,17 @@ public final class PostEventItems implements RequestHandler {
     long idBytes = ProduceBody.idHeapBytes(NumberedEvent.countWithIds(events));
     if (idBytes > 0 && !request.memory().request().tryReserve(idBytes)) {
       ProduceBody.requireCapacity(request.memory().request(), idBytes);
-      throw ProblemException.overloaded().notAppended();
+      throw HttpErrors.OVERLOADED.notAppended().exception();
     }
     ValidPrefix<NumberedEvent> valid = stream.applySchemas(events, budget, skipped.remaining());
     skipped.addAll(events, valid);
     if (valid.error().isPresent()) {
       int index = Math.toIntExact(events.get(valid.length()).line());
-      throw new InvalidJsonException(valid.error().get().atIndex(index));
+      throw valid.error().get().atIndex(index).exception();
     }
     Optional<ServiceError> error = appendInChunks(valid.events(), stream).or(stream::finish);
     return error.isPresent()
-        ? UploadReply.failed(Problem.of(error.get()), stream.progress(), skipped)
+        ? UploadReply.failed(error.get(), stream.progress(), skipped)
         : UploadReply.committed(query.streamRequest().topic(), stream, skipped);
   }
 

@@ -2,9 +2,7 @@ package io.ottla.http.handler.upload;
 
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.handler.upload.UploadChunks.Chunk;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.StreamingRequestHandler;
@@ -12,6 +10,7 @@ import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
@@ -22,7 +21,6 @@ import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.service.produce.ValidPrefix;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -46,8 +44,7 @@ public final class PostEventLines implements StreamingRequestHandler {
   }
 
   @Override
-  public Reply handle(Request request, StreamingRequestBody body)
-      throws InvalidJsonException, ProblemException, InterruptedException {
+  public Reply handle(Request request, StreamingRequestBody body) throws InterruptedException {
     UploadQuery query = UploadQuery.ofLines(request);
     ProduceStream stream =
         RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
@@ -95,9 +92,9 @@ public final class PostEventLines implements StreamingRequestHandler {
     /** Commits events until the upload ends, and returns the response. */
     Reply commit() throws InterruptedException {
       try {
-        Optional<Problem> problem = commitAll();
-        return problem.isPresent()
-            ? UploadReply.failed(problem.get(), stream.progress(), skipped)
+        Optional<ServiceError> error = commitAll();
+        return error.isPresent()
+            ? UploadReply.failed(error.get(), stream.progress(), skipped)
             : UploadReply.committed(topic, stream, skipped);
       } finally {
         body.abandon();
@@ -111,12 +108,12 @@ public final class PostEventLines implements StreamingRequestHandler {
      *
      * <p>A chunk whose encoded values do not fit into memory is committed in smaller parts.
      */
-    private Optional<Problem> commitChunk(List<NumberedEvent> events) {
+    private Optional<ServiceError> commitChunk(List<NumberedEvent> events) {
       int maxCount = events.size();
       int next = 0;
       while (next < events.size()) {
         if (next > 0 && body.isServerStopping()) {
-          return Optional.of(serverStopping());
+          return Optional.of(HttpErrors.STOPPING);
         }
         try (var memory = new MemoryReservation(body.memory())) {
           var budget = new EncodingBudget(memory, MAX_ENCODED_BYTES);
@@ -128,46 +125,42 @@ public final class PostEventLines implements StreamingRequestHandler {
                   ? stream.append(valid.events())
                   : PostEventItems.appendInChunks(valid.events(), stream);
           if (error.isPresent()) {
-            return error.map(Problem::of);
+            return error;
           }
           next += valid.length();
           if (budget.isExhausted() && part.size() > 1 && !isViolation(valid)) {
             maxCount = part.size() / 2;
           } else if (valid.error().isPresent()) {
             return Optional.of(
-                Problem.of(valid.error().get()).with("line", events.get(next).line() + 1));
+                valid.error().get().with(new ErrorDetail.Line(events.get(next).line() + 1)));
           }
         }
       }
       return Optional.empty();
     }
 
-    private static Problem serverStopping() {
-      return new Problem(503, "not_ready", true, "The server is stopping.", Map.of());
-    }
-
     private static boolean isViolation(ValidPrefix<?> prefix) {
       return prefix.error().filter(error -> error.code() == ErrorCode.SCHEMA_VIOLATION).isPresent();
     }
 
-    private Optional<Problem> commitAll() throws InterruptedException {
+    private Optional<ServiceError> commitAll() throws InterruptedException {
       while (true) {
         Chunk chunk = chunks.take(CHECK_INTERVAL);
         if (chunk != null) {
-          Optional<Problem> problem = commitChunk(chunk.events());
-          if (problem.isPresent()) {
-            return problem;
+          Optional<ServiceError> error = commitChunk(chunk.events());
+          if (error.isPresent()) {
+            return error;
           }
           chunks.markCommitted(chunk);
         } else if (chunks.isDrained()) {
-          return chunks.problem().or(() -> stream.finish().map(Problem::of));
+          return chunks.error().or(stream::finish);
         } else if (body.isIdleTimedOut()) {
           return Optional.of(
-              Problem.of(
-                  408, "request_timeout", "Timed out waiting for more of the request body."));
+              ServiceError.of(
+                  ErrorCode.REQUEST_TIMEOUT, "Timed out waiting for more of the request body."));
         }
         if (body.isServerStopping()) {
-          return Optional.of(serverStopping());
+          return Optional.of(HttpErrors.STOPPING);
         }
       }
     }

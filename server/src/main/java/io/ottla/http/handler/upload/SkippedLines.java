@@ -68,8 +68,8 @@ final class SkippedLines {
   }
 
   /** Returns the error of the first skipped line, if there is one. */
-  synchronized Optional<Problem> firstProblem() {
-    return Optional.ofNullable(first).map(skipped -> Problem.of(skipped.error()));
+  synchronized Optional<ServiceError> firstError() {
+    return Optional.ofNullable(first).map(Skipped::error);
   }
 
   /** Returns the fields that the response gets, which are none unless the upload may skip lines. */

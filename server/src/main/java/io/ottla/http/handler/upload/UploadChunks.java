@@ -1,7 +1,7 @@
 package io.ottla.http.handler.upload;
 
-import io.ottla.http.problem.Problem;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ final class UploadChunks {
   private boolean committing;
   private boolean inputEnded;
   private boolean stopped;
-  private Optional<Problem> problem = Optional.empty();
+  private Optional<ServiceError> error = Optional.empty();
 
   /**
    * Events that are committed together.
@@ -130,10 +130,10 @@ final class UploadChunks {
    *
    * @param failure the error that stopped the reader, or null at the end of the body
    */
-  void endInput(Optional<Problem> failure) {
+  void endInput(Optional<ServiceError> failure) {
     lock.lock();
     try {
-      problem = failure;
+      error = failure;
       inputEnded = true;
       eventsAvailable.signal();
     } finally {
@@ -196,10 +196,10 @@ final class UploadChunks {
    * Returns the error that stopped the reader, or empty if it read the entire body. Valid only
    * after {@link #endInput}.
    */
-  Optional<Problem> problem() {
+  Optional<ServiceError> error() {
     lock.lock();
     try {
-      return problem;
+      return error;
     } finally {
       lock.unlock();
     }

@@ -7,10 +7,10 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ValueLine;
 import io.ottla.http.handler.event.ProduceQuery;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -42,23 +42,23 @@ record UploadQuery(
   }
 
   /** Parses the parameters of an NDJSON upload. */
-  static UploadQuery ofLines(Request request) throws InvalidJsonException {
+  static UploadQuery ofLines(Request request) {
     return parse(request, NDJSON_FIELDS, LINES);
   }
 
   /** Parses the parameters of a JSON array upload. */
-  static UploadQuery ofItems(Request request) throws InvalidJsonException {
+  static UploadQuery ofItems(Request request) {
     if (!request.query().containsKey("topic")) {
-      throw InvalidJsonException.field(
-          "topic",
-          "An array needs its topic in the query, as in /events?topic=orders. Or send an object:"
-              + " {\"topic\":\"orders\",\"events\":[{\"value\":1}]}.");
+      throw ServiceError.invalid(
+              "topic",
+              "An array needs its topic in the query, as in /events?topic=orders. Or send an"
+                  + " object: {\"topic\":\"orders\",\"events\":[{\"value\":1}]}.")
+          .exception();
     }
     return parse(request, ARRAY_FIELDS, ITEMS);
   }
 
-  private static UploadQuery parse(Request request, KnownFields allowedFields, String modeField)
-      throws InvalidJsonException {
+  private static UploadQuery parse(Request request, KnownFields allowedFields, String modeField) {
     Fields fields = request.queryFields(allowedFields);
     ProduceQuery query = ProduceQuery.parse(fields, request.headers());
     LineParser parser = query.idempotencyKey().applyTo(createParser(fields, modeField));
@@ -72,7 +72,7 @@ record UploadQuery(
         skipsInvalid(fields));
   }
 
-  private static boolean skipsInvalid(Fields fields) throws InvalidJsonException {
+  private static boolean skipsInvalid(Fields fields) {
     return switch (fields.text(ON_ERROR).orElse("stop")) {
       case "stop" -> false;
       case "skip" -> true;
@@ -80,8 +80,7 @@ record UploadQuery(
     };
   }
 
-  private static LineParser createParser(Fields fields, String modeField)
-      throws InvalidJsonException {
+  private static LineParser createParser(Fields fields, String modeField) {
     return switch (fields.text(modeField).orElse("event")) {
       case "event" -> {
         rejectFields(fields, modeField, KEY, KEY_MISSING, PARTITION);
@@ -96,22 +95,22 @@ record UploadQuery(
     };
   }
 
-  private static void rejectFields(Fields fields, String modeField, String... names)
-      throws InvalidJsonException {
+  private static void rejectFields(Fields fields, String modeField, String... names) {
     for (String field : names) {
       if (fields.has(field)) {
-        throw InvalidJsonException.field(
-            field,
-            "\""
-                + field
-                + "\" requires "
-                + modeField
-                + "=value; otherwise each event has its own key and partition.");
+        throw ServiceError.invalid(
+                field,
+                "\""
+                    + field
+                    + "\" requires "
+                    + modeField
+                    + "=value; otherwise each event has its own key and partition.")
+            .exception();
       }
     }
   }
 
-  private static LineParser valueParser(Fields fields) throws InvalidJsonException {
+  private static LineParser valueParser(Fields fields) {
     Optional<String> pointer = fields.text(KEY);
     if (pointer.isEmpty() && fields.has(KEY_MISSING)) {
       throw fields.invalid(
@@ -129,7 +128,7 @@ record UploadQuery(
         partition(fields));
   }
 
-  private static LineParser dumpParser(Fields fields) throws InvalidJsonException {
+  private static LineParser dumpParser(Fields fields) {
     if (fields.text(PARTITION).filter("same"::equals).isPresent()) {
       return new DumpLine(Partitioning.ORIGINAL, null);
     }
@@ -137,7 +136,7 @@ record UploadQuery(
     return new DumpLine(partition == null ? Partitioning.BY_KEY : Partitioning.FIXED, partition);
   }
 
-  private static @Nullable Integer partition(Fields fields) throws InvalidJsonException {
+  private static @Nullable Integer partition(Fields fields) {
     OptionalInt partition = fields.partition();
     return partition.isPresent() ? partition.getAsInt() : null;
   }

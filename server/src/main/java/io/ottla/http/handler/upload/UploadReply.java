@@ -4,6 +4,7 @@ import io.ottla.http.codec.PartitionsJson;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.Progress;
@@ -20,9 +21,9 @@ final class UploadReply {
    * invalid ones, the mistake is probably in its URL, so it fails.
    */
   static Reply committed(String topic, ProduceStream stream, SkippedLines skipped) {
-    Optional<Problem> problem = skipped.firstProblem();
-    if (problem.isPresent() && stream.progress().count() == 0) {
-      return failed(problem.get(), stream.progress(), skipped);
+    Optional<ServiceError> error = skipped.firstError();
+    if (error.isPresent() && stream.progress().count() == 0) {
+      return failed(error.get(), stream.progress(), skipped);
     }
     JsonBuffer out = new JsonBuffer(256);
     PartitionsJson.write(out, stream.cluster(), topic, stream.progress(), skipped.toFields());
@@ -33,14 +34,14 @@ final class UploadReply {
    * Returns the error response for a failed upload, including the offsets of the events that were
    * committed.
    *
-   * @param problem the error of the remaining events
+   * @param error the error of the remaining events
    */
-  static Reply failed(Problem problem, Progress progress, SkippedLines skipped) {
+  static Reply failed(ServiceError error, Progress progress, SkippedLines skipped) {
     Map<String, Object> partitions = new LinkedHashMap<>();
     progress
         .partitions()
         .forEach((partition, range) -> partitions.put(partition.toString(), toFields(range)));
-    Problem whole = progress.count() > 0 ? problem.withMayBeAppended(true) : problem;
+    Problem whole = Problem.of(progress.count() > 0 ? error.possiblyAppended() : error);
     for (Map.Entry<String, Object> field : skipped.toFields().entrySet()) {
       whole = whole.with(field.getKey(), field.getValue());
     }

@@ -11,8 +11,6 @@ import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Deduplication;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
@@ -20,6 +18,7 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
@@ -110,14 +109,12 @@ public final class WebhookRoutes {
       Optional<Double> successRate,
       Optional<AttemptJson> lastAttempt) {}
 
-  private WebhookJson toJson(Request request, ServedQueue queue, boolean isChange)
-      throws ProblemException {
+  private WebhookJson toJson(Request request, ServedQueue queue, boolean isChange) {
     return toJson(request, queue, managedQueues(request).revealEndpoints(List.of(queue)), isChange);
   }
 
   private WebhookJson toJson(
-      Request request, ServedQueue queue, Map<UUID, Webhook> endpoints, boolean isChange)
-      throws ProblemException {
+      Request request, ServedQueue queue, Map<UUID, Webhook> endpoints, boolean isChange) {
     Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(List.of(queue)));
     return toJson(request, queue, services.webhooks().state(queue), logs, endpoints, isChange);
   }
@@ -128,8 +125,7 @@ public final class WebhookRoutes {
       WebhookState state,
       Map<UUID, AttemptPage> logs,
       Map<UUID, Webhook> endpoints,
-      boolean isChange)
-      throws ProblemException {
+      boolean isChange) {
     Webhook webhook = queue.queue().webhook().orElseThrow();
     Optional<Webhook> confidential = Optional.ofNullable(endpoints.get(queue.queue().id()));
     boolean isManager = confidential.isPresent();
@@ -149,7 +145,7 @@ public final class WebhookRoutes {
   }
 
   /** Parses the {@link #ENDPOINT_FIELDS}. */
-  public static WebhookUpdate parseUpdate(Fields fields) throws InvalidJsonException {
+  public static WebhookUpdate parseUpdate(Fields fields) {
     Map<String, String> headers = new HashMap<>();
     for (Map.Entry<String, Optional<String>> header : fields.scalars("headers").entrySet()) {
       if (header.getValue().isEmpty()) {
@@ -178,7 +174,7 @@ public final class WebhookRoutes {
     return fields;
   }
 
-  private Reply create(Request request) throws InvalidJsonException, ProblemException {
+  private Reply create(Request request) {
     Fields fields = request.fields(withSettingFields("name", "from"));
     if (!fields.has("url")) {
       throw fields.missing("url");
@@ -198,7 +194,7 @@ public final class WebhookRoutes {
       Optional<WebhookSummary.SummaryJson> summary,
       Optional<String> nextCursor) {}
 
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields = request.fields(LIST_FIELDS);
     Optional<String> wantedState = fields.text("state");
     Optional<String> condition = WebhookSummary.parseCondition(fields);
@@ -254,11 +250,10 @@ public final class WebhookRoutes {
       ServedQueue queue,
       WebhookState state,
       Map<UUID, AttemptPage> logs,
-      Map<UUID, Webhook> endpoints)
-      throws ProblemException {
+      Map<UUID, Webhook> endpoints) {
     try {
       return Optional.of(toJson(request, queue, state, logs, endpoints, false));
-    } catch (ProblemException e) {
+    } catch (ServiceException e) {
       if (queue.refresh().isPresent()) {
         throw e;
       }
@@ -267,8 +262,7 @@ public final class WebhookRoutes {
   }
 
   /** Returns the visible webhooks that match {@code search} and {@code topic}. */
-  private List<ServedQueue> search(Request request, Fields fields)
-      throws InvalidJsonException, ProblemException {
+  private List<ServedQueue> search(Request request, Fields fields) {
     String text = fields.text("search").orElse("").toLowerCase(Locale.ROOT);
     Predicate<String> containsText = value -> value.toLowerCase(Locale.ROOT).contains(text);
     Optional<String> topic = fields.text("topic");
@@ -285,12 +279,12 @@ public final class WebhookRoutes {
         .toList();
   }
 
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     return Reply.json(
         200, toJson(request, find(request, request.fields(CLUSTER_FIELD), DESCRIBE), false));
   }
 
-  private Reply alter(Request request) throws InvalidJsonException, ProblemException {
+  private Reply alter(Request request) {
     Fields fields = request.fields(withSettingFields("paused", "new_secret", "force"));
     UnaryOperator<QueueSettings> settingsUpdate = QueueRoutes.parseSettingsUpdate(fields);
     boolean generatesSecret = fields.bool("new_secret").orElse(false);
@@ -314,7 +308,7 @@ public final class WebhookRoutes {
     return Reply.json(200, toJson(request, QueueRoutes.awaitSaved(result), true));
   }
 
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     Fields fields = request.fields(Set.of("cluster", "force"));
     boolean isForced = fields.bool("force").orElse(false);
     orProblem(managedQueues(request).delete(find(request, fields, MANAGE_WEBHOOK), isForced));
@@ -323,7 +317,7 @@ public final class WebhookRoutes {
 
   record AttemptListJson(List<AttemptJson> attempts, Optional<String> nextCursor) {}
 
-  private Reply attempts(Request request) throws InvalidJsonException, ProblemException {
+  private Reply attempts(Request request) {
     Fields fields =
         request.fields(
             Set.of("cluster", "outcome", "id", "topic", "partition", "offset", "limit", "cursor"));
@@ -342,8 +336,7 @@ public final class WebhookRoutes {
     return Reply.json(200, new AttemptListJson(attempts, next));
   }
 
-  private static AttemptQuery parseAttemptQuery(Fields fields, Paging paging)
-      throws InvalidJsonException {
+  private static AttemptQuery parseAttemptQuery(Fields fields, Paging paging) {
     Optional<String> outcome = fields.text("outcome");
     if (outcome.isPresent() && !Set.of("succeeded", "failed").contains(outcome.get())) {
       throw fields.invalid("outcome", "must be succeeded or failed");
@@ -357,8 +350,7 @@ public final class WebhookRoutes {
   }
 
   /** Restricts a webhook to the optional {@code topic} and {@code partition}. */
-  private static ServedQueue selectPartitions(ServedQueue queue, Fields fields)
-      throws InvalidJsonException {
+  private static ServedQueue selectPartitions(ServedQueue queue, Fields fields) {
     Optional<String> topic = fields.text("topic");
     OptionalInt number = fields.partition();
     if (topic.isPresent() && queue.partition(topic.get(), 0).isEmpty()) {
@@ -377,7 +369,7 @@ public final class WebhookRoutes {
 
   record ResentJson(long count, long pending, Optional<String> nextCursor) {}
 
-  private Reply resend(Request request) throws InvalidJsonException, ProblemException {
+  private Reply resend(Request request) {
     Fields fields =
         request.fields(
             Set.of("cluster", "topic", "partition", "offset", "since", "until", "limit", "cursor"));
@@ -393,8 +385,7 @@ public final class WebhookRoutes {
             resent.next().map(QueuePosition::key).map(RESEND.of(queue.queue().name())::cursorOf)));
   }
 
-  private static ServiceResult<ResendEvents.Resent> resendOne(ServedQueue queue, Fields fields)
-      throws InvalidJsonException {
+  private static ServiceResult<ResendEvents.Resent> resendOne(ServedQueue queue, Fields fields) {
     if (fields.has("since") || fields.has("until") || fields.has("limit") || fields.has("cursor")) {
       throw fields.invalid("offset", "cannot be combined with a time range");
     }
@@ -405,8 +396,7 @@ public final class WebhookRoutes {
     return ResendEvents.one(queue.partitions().getFirst(), offset);
   }
 
-  private static ServiceResult<ResendEvents.Resent> resendRange(ServedQueue queue, Fields fields)
-      throws InvalidJsonException {
+  private static ServiceResult<ResendEvents.Resent> resendRange(ServedQueue queue, Fields fields) {
     if (!fields.has("since")) {
       throw fields.invalid("since", "or \"offset\" is required");
     }
@@ -431,7 +421,7 @@ public final class WebhookRoutes {
     };
   }
 
-  private Reply test(Request request) throws InvalidJsonException, ProblemException {
+  private Reply test(Request request) {
     ServedQueue queue = find(request, request.fields(CLUSTER_FIELD), MANAGE_WEBHOOK);
     return Reply.json(
         200, AttemptJson.ofTest(orProblem(services.webhooks().sendTestMessage(queue))));
@@ -441,8 +431,7 @@ public final class WebhookRoutes {
     return services.queues(request.permissions(), MANAGE_WEBHOOK);
   }
 
-  private ServedQueue find(Request request, Fields fields, Action action)
-      throws InvalidJsonException, ProblemException {
+  private ServedQueue find(Request request, Fields fields, Action action) {
     ServedQueue queue = QueueRoutes.findQueue(services, request, fields, action);
     return queue.queue().webhook().isPresent()
         ? queue

@@ -3,8 +3,7 @@ package io.ottla.http.handler.webhook;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.WebhookState;
@@ -42,7 +41,7 @@ final class WebhookSummary {
   private WebhookSummary() {}
 
   /** Returns the {@code condition} field, or empty if it is absent. */
-  static Optional<String> parseCondition(Fields fields) throws InvalidJsonException {
+  static Optional<String> parseCondition(Fields fields) {
     Optional<String> condition = fields.text("condition");
     if (condition.isPresent() && !CONDITIONS.contains(condition.get())) {
       throw fields.invalid("condition", "must be one of " + String.join(", ", CONDITIONS));
@@ -53,16 +52,15 @@ final class WebhookSummary {
   /**
    * Queries the leaders of all partitions, in batches. Omits webhooks that are deleted meanwhile.
    *
-   * @throws ProblemException if a partition has no leader
+   * @throws ServiceException if a partition has no leader
    */
   static WebhookSummary query(
-      List<ServedQueue> webhooks, Function<ServedQueue, WebhookState> stateOf)
-      throws ProblemException {
+      List<ServedQueue> webhooks, Function<ServedQueue, WebhookState> stateOf) {
     WebhookSummary summary = new WebhookSummary();
     for (ServedQueue webhook : ServedQueue.batched(webhooks)) {
       try {
         summary.add(webhook, stateOf.apply(webhook));
-      } catch (ProblemException e) {
+      } catch (ServiceException e) {
         if (webhook.refresh().isPresent()) {
           throw e;
         }
@@ -71,7 +69,7 @@ final class WebhookSummary {
     return summary;
   }
 
-  private void add(ServedQueue webhook, WebhookState state) throws ProblemException {
+  private void add(ServedQueue webhook, WebhookState state) {
     QueueCounts total = QueueCounts.NONE;
     for (Topic topic : webhook.topics()) {
       QueueCounts counts = countsOf(webhook.forTopic(topic));
@@ -85,7 +83,7 @@ final class WebhookSummary {
     backlog += backlogOf(total);
   }
 
-  private static QueueCounts countsOf(ServedQueue webhook) throws ProblemException {
+  private static QueueCounts countsOf(ServedQueue webhook) {
     return orProblem(webhook.awaitLeaders(ServedQueue::counts));
   }
 

@@ -1,9 +1,10 @@
 package io.ottla.http.wire.body;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.connection.ClientMemory;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.util.Arrays;
 
 /**
@@ -51,11 +52,11 @@ public final class BodyReader implements AutoCloseable {
   /**
    * Blocks until the entire body has been read.
    *
-   * @throws ProblemException if the decompressed body exceeds {@code limitBytes} or its owner's
+   * @throws ServiceException if the decompressed body exceeds {@code limitBytes} or its owner's
    *     part of the memory pool (413), the memory pool is exhausted (503), or the body is malformed
    *     (400)
    */
-  public void read(StreamingRequestBody body, int limitBytes) throws ProblemException {
+  public void read(StreamingRequestBody body, int limitBytes) {
     int maxBytes = maxBytes(limitBytes);
     long contentLength = body.contentLength();
     if (contentLength > maxBytes) {
@@ -94,7 +95,7 @@ public final class BodyReader implements AutoCloseable {
     return (int) Math.min(limitBytes, INITIAL_BUFFER_BYTES + availableBytes);
   }
 
-  private void grow(long contentLength, int maxBytes) throws ProblemException {
+  private void grow(long contentLength, int maxBytes) {
     if (lengthBytes >= maxBytes) {
       throw tooLarge(maxBytes);
     }
@@ -104,16 +105,16 @@ public final class BodyReader implements AutoCloseable {
     int newCapacity = (int) Math.min(Math.min(grownBytes, neededCapacity), maxBytes);
     long neededBytes = Math.max(0, newCapacity - INITIAL_BUFFER_BYTES);
     if (!memory.reserveBody(neededBytes - reservedBytes)) {
-      throw ProblemException.overloaded();
+      throw HttpErrors.OVERLOADED.exception();
     }
     reservedBytes = neededBytes;
     bytes = Arrays.copyOf(bytes, newCapacity);
   }
 
-  private static ProblemException tooLarge(int maxBytes) {
+  private static ServiceException tooLarge(int maxBytes) {
     String limit = maxBytes % MIB == 0 ? maxBytes / MIB + " MiB" : maxBytes + " bytes";
-    return new ProblemException(
-        Problem.of(413, "body_too_large", "The request body exceeds the limit of " + limit + "."));
+    return new ServiceException(
+        ErrorCode.BODY_TOO_LARGE, "The request body exceeds the limit of " + limit + ".");
   }
 
   @Override

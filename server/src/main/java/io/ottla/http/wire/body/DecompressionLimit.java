@@ -1,7 +1,7 @@
 package io.ottla.http.wire.body;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 
 /**
  * Limits a body's compression ratio, to guard against decompression bombs. Crafted input can exceed
@@ -22,16 +22,14 @@ final class DecompressionLimit {
   /**
    * Records decompressed bytes.
    *
-   * @throws ProblemException with status 413 if the limit is exceeded
+   * @throws ServiceException with status 413 if the limit is exceeded
    */
-  void recordDecoded(int bytes) throws ProblemException {
+  void recordDecoded(int bytes) {
     decodedBytes += bytes;
     if (decodedBytes > BASE_ALLOWANCE_BYTES + MAX_RATIO * encodedBytes) {
-      throw new ProblemException(
-          Problem.of(
-              413,
-              "body_too_large",
-              "The body decompresses to more than " + MAX_RATIO + " times its size."));
+      throw new ServiceException(
+          ErrorCode.BODY_TOO_LARGE,
+          "The body decompresses to more than " + MAX_RATIO + " times its size.");
     }
   }
 

@@ -1,7 +1,7 @@
 package io.ottla.http.wire.body;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ final class DeflateDecoder implements BodyDecoder {
   }
 
   @Override
-  public int read(byte[] buffer, int from, int length) throws ProblemException {
+  public int read(byte[] buffer, int from, int length) {
     Inflater current = inflater == null ? initInflater() : inflater;
     if (current == null) {
       return -1;
@@ -57,7 +57,7 @@ final class DeflateDecoder implements BodyDecoder {
    * Detects the format from the first two bytes and creates the inflater. Returns null if the body
    * is empty.
    */
-  private @Nullable Inflater initInflater() throws ProblemException {
+  private @Nullable Inflater initInflater() {
     int bytes = source.read(input, 0, input.length);
     if (bytes < 0) {
       return null;
@@ -79,7 +79,7 @@ final class DeflateDecoder implements BodyDecoder {
         && (flags & FLAG_DICTIONARY) == 0;
   }
 
-  private int readInput(int position) throws ProblemException {
+  private int readInput(int position) {
     int bytesRead = source.read(input, position, input.length - position);
     if (bytesRead < 0) {
       throw RequestContent.incomplete();
@@ -88,19 +88,17 @@ final class DeflateDecoder implements BodyDecoder {
     return bytesRead;
   }
 
-  private void finish(Inflater finishedInflater) throws ProblemException {
+  private void finish(Inflater finishedInflater) {
     if (finishedInflater.getRemaining() > 0 || source.read(input, 0, 1) > 0) {
       throw invalid();
     }
     ended = true;
   }
 
-  private static ProblemException invalid() {
-    return new ProblemException(
-        Problem.of(
-            400,
-            "invalid_deflate",
-            "Content-Encoding is deflate, but the body is not valid deflate data."));
+  private static ServiceException invalid() {
+    return new ServiceException(
+        ErrorCode.INVALID_DEFLATE,
+        "Content-Encoding is deflate, but the body is not valid deflate data.");
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.ottla.http.wire.body;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
@@ -36,7 +36,7 @@ final class GzipDecoder implements BodyDecoder {
   }
 
   @Override
-  public int read(byte[] buffer, int from, int length) throws ProblemException {
+  public int read(byte[] buffer, int from, int length) {
     try {
       while (withinMember || beginMember()) {
         int bytesRead = inflater.inflate(buffer, from, length);
@@ -64,7 +64,7 @@ final class GzipDecoder implements BodyDecoder {
   }
 
   /** Reads the header of the next member. Returns false at the end of the body. */
-  private boolean beginMember() throws ProblemException {
+  private boolean beginMember() {
     if (position == limit && !fill()) {
       return false;
     }
@@ -94,7 +94,7 @@ final class GzipDecoder implements BodyDecoder {
     return true;
   }
 
-  private void endMember() throws ProblemException {
+  private void endMember() {
     position = limit - inflater.getRemaining();
     if (readUint32() != crc.getValue()
         || readUint32() != (inflater.getBytesWritten() & 0xffff_ffffL)) {
@@ -103,31 +103,31 @@ final class GzipDecoder implements BodyDecoder {
     withinMember = false;
   }
 
-  private long readUint32() throws ProblemException {
+  private long readUint32() {
     return readByte() | readByte() << 8 | readByte() << 16 | (long) readByte() << 24;
   }
 
-  private void skip(int bytes) throws ProblemException {
+  private void skip(int bytes) {
     for (int i = 0; i < bytes; i++) {
       readByte();
     }
   }
 
-  private void skipZeroTerminated() throws ProblemException {
+  private void skipZeroTerminated() {
     int value;
     do {
       value = readByte();
     } while (value != 0);
   }
 
-  private int readByte() throws ProblemException {
+  private int readByte() {
     if (position == limit && !fill()) {
       throw RequestContent.incomplete();
     }
     return input[position++] & 0xff;
   }
 
-  private boolean fill() throws ProblemException {
+  private boolean fill() {
     int bytesRead = source.read(input, 0, input.length);
     position = 0;
     limit = Math.max(0, bytesRead);
@@ -135,10 +135,9 @@ final class GzipDecoder implements BodyDecoder {
     return bytesRead > 0;
   }
 
-  private static ProblemException invalid() {
-    return new ProblemException(
-        Problem.of(
-            400, "invalid_gzip", "Content-Encoding is gzip, but the body is not valid gzip data."));
+  private static ServiceException invalid() {
+    return new ServiceException(
+        ErrorCode.INVALID_GZIP, "Content-Encoding is gzip, but the body is not valid gzip data.");
   }
 
   @Override

@@ -1,8 +1,9 @@
 package io.ottla.http.wire.body;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.connection.StallTimer;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.ReentrantLock;
 import org.eclipse.jetty.http.HttpHeader;
@@ -40,7 +41,7 @@ public final class RequestContent implements ByteSource, AutoCloseable {
   private volatile boolean demandPending;
   private volatile boolean started;
   private volatile boolean complete;
-  private volatile @Nullable Problem expiry;
+  private volatile @Nullable ServiceError expiry;
 
   /** Creates an unread body. Call {@link #close} before the request completes. */
   public RequestContent(Request request, StallTimer timer) {
@@ -79,22 +80,22 @@ public final class RequestContent implements ByteSource, AutoCloseable {
   }
 
   /** Makes reads fail with the given error instead of waiting for the client. */
-  public void expire(Problem problem) {
-    expiry = problem;
+  public void expire(ServiceError error) {
+    expiry = error;
     wakeUps.release();
   }
 
   @Override
-  public int read(byte[] buffer, int from, int length) throws ProblemException {
+  public int read(byte[] buffer, int from, int length) {
     if (complete || length == 0) {
       return complete ? -1 : 0;
     }
     started = true;
     int bytesRead = tryRead(buffer, from, length);
     while (bytesRead == 0) {
-      Problem problem = expiry;
-      if (problem != null) {
-        throw new ProblemException(problem);
+      ServiceError error = expiry;
+      if (error != null) {
+        throw error.exception();
       }
       timer.beginWait();
       wakeUps.acquireUninterruptibly();
@@ -106,7 +107,7 @@ public final class RequestContent implements ByteSource, AutoCloseable {
   }
 
   /** Returns 0 if nothing has arrived, in which case Jetty will wake the reader. */
-  private int tryRead(byte[] buffer, int from, int length) throws ProblemException {
+  private int tryRead(byte[] buffer, int from, int length) {
     lock.lock();
     try {
       if (closed) {
@@ -136,8 +137,7 @@ public final class RequestContent implements ByteSource, AutoCloseable {
   }
 
   /** Ignores a transient failure, which is Jetty's idle timeout. The callers have their own. */
-  private int consume(Content.Chunk current, byte[] buffer, int from, int length)
-      throws ProblemException {
+  private int consume(Content.Chunk current, byte[] buffer, int from, int length) {
     if (Content.Chunk.isFailure(current, true)) {
       EndPoint endPoint = request.getConnectionMetaData().getConnection().getEndPoint();
       throw isHttp2 || endPoint.isInputShutdown() ? incomplete() : malformed();
@@ -154,14 +154,13 @@ public final class RequestContent implements ByteSource, AutoCloseable {
   }
 
   /** Returns the error for a truncated body. */
-  static ProblemException incomplete() {
-    return new ProblemException(
-        Problem.of(400, "body_incomplete", "The request body ended unexpectedly."));
+  static ServiceException incomplete() {
+    return new ServiceException(ErrorCode.BODY_INCOMPLETE, "The request body ended unexpectedly.");
   }
 
-  private static ProblemException malformed() {
-    return new ProblemException(
-        Problem.of(400, "bad_request", "The chunked encoding of the request body is malformed."));
+  private static ServiceException malformed() {
+    return new ServiceException(
+        ErrorCode.BAD_REQUEST, "The chunked encoding of the request body is malformed.");
   }
 
   /** Makes a waiting read and all later ones fail. */

@@ -1,10 +1,11 @@
 package io.ottla.http.wire.body;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.record.Compression;
 import java.time.Duration;
 import java.util.Locale;
@@ -88,9 +89,9 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   /**
    * Sets the content encoding. Must be called before the first read.
    *
-   * @throws ProblemException with status 503 if the decoder's memory cannot be reserved
+   * @throws ServiceException with status 503 if the decoder's memory cannot be reserved
    */
-  public void setEncoding(Coding coding) throws ProblemException {
+  public void setEncoding(Coding coding) {
     switch (coding) {
       case IDENTITY -> {}
       case GZIP -> {
@@ -108,9 +109,9 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
     }
   }
 
-  private void reserveInflaterMemory() throws ProblemException {
+  private void reserveInflaterMemory() {
     if (!memory.tryReserve(INFLATER_BYTES)) {
-      throw ProblemException.overloaded();
+      throw HttpErrors.OVERLOADED.exception();
     }
     reservedBytes = INFLATER_BYTES;
   }
@@ -121,7 +122,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   }
 
   @Override
-  public int read(byte[] buffer, int from, int length) throws ProblemException {
+  public int read(byte[] buffer, int from, int length) {
     int bytesRead = source.read(buffer, from, length);
     Duration delay = throttle.apply(bytesRead);
     if (!delay.isZero() && Thread.currentThread() == readerThread) {
@@ -233,7 +234,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
         bytesRead = content.read(buffer, 0, buffer.length);
         remainingBytes -= bytesRead;
       }
-    } catch (ProblemException e) {
+    } catch (ServiceException e) {
       // The rest of the body is malformed, or the client disconnected.
     }
   }
@@ -264,9 +265,9 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   /**
    * Parses the {@code Content-Encoding} header.
    *
-   * @throws ProblemException with status 415 if the encoding is not supported
+   * @throws ServiceException with status 415 if the encoding is not supported
    */
-  public static Coding codingOf(RequestHeaders headers) throws ProblemException {
+  public static Coding codingOf(RequestHeaders headers) {
     String codings = headers.list("Content-Encoding");
     if (codings.isEmpty()) {
       return Coding.IDENTITY;
@@ -286,7 +287,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
     return coding;
   }
 
-  private static Coding parseCoding(String name) throws ProblemException {
+  private static Coding parseCoding(String name) {
     return switch (name) {
       case "identity", "" -> Coding.IDENTITY;
       case "gzip", "x-gzip" -> Coding.GZIP;
@@ -296,7 +297,7 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
     };
   }
 
-  private static ProblemException unsupported(String detail) {
-    return new ProblemException(Problem.of(415, "unsupported_encoding", detail));
+  private static ServiceException unsupported(String detail) {
+    return new ServiceException(ErrorCode.UNSUPPORTED_ENCODING, detail);
   }
 }

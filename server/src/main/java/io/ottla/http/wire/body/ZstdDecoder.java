@@ -2,9 +2,10 @@ package io.ottla.http.wire.body;
 
 import com.github.luben.zstd.RecyclingBufferPool;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +27,10 @@ final class ZstdDecoder implements BodyDecoder {
   private @Nullable ZstdInputStreamNoFinalizer zstdStream;
   private long reservedBytes;
 
-  /**
-   * Adapts the body to an {@link InputStream}. Stores any {@link ProblemException}, which a stream
-   * cannot throw.
-   */
+  /** Adapts the body to an {@link InputStream}. */
   private final class CompressedInput extends InputStream {
     private final ByteSource source;
-    private @Nullable ProblemException problem;
+
     private boolean ended;
 
     CompressedInput(ByteSource source) {
@@ -40,22 +38,17 @@ final class ZstdDecoder implements BodyDecoder {
     }
 
     @Override
-    public int read() throws IOException {
+    public int read() {
       byte[] buffer = new byte[1];
       return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] buffer, int from, int length) throws IOException {
-      try {
-        int bytesRead = source.read(buffer, from, length);
-        ended = bytesRead < 0;
-        ratioLimit.recordEncoded(Math.max(0, bytesRead));
-        return bytesRead;
-      } catch (ProblemException e) {
-        problem = e;
-        throw new IOException(e);
-      }
+    public int read(byte[] buffer, int from, int length) {
+      int bytesRead = source.read(buffer, from, length);
+      ended = bytesRead < 0;
+      ratioLimit.recordEncoded(Math.max(0, bytesRead));
+      return bytesRead;
     }
   }
 
@@ -65,7 +58,7 @@ final class ZstdDecoder implements BodyDecoder {
   }
 
   @Override
-  public int read(byte[] buffer, int from, int length) throws ProblemException {
+  public int read(byte[] buffer, int from, int length) {
     try {
       if (zstdStream == null) {
         reserve(INPUT_BUFFER_BYTES);
@@ -87,25 +80,21 @@ final class ZstdDecoder implements BodyDecoder {
     }
   }
 
-  private void reserve(long bytes) throws ProblemException {
+  private void reserve(long bytes) {
     if (!memory.tryReserve(bytes)) {
-      throw ProblemException.overloaded();
+      throw HttpErrors.OVERLOADED.exception();
     }
     reservedBytes += bytes;
   }
 
-  private ProblemException failureCause() {
-    if (input.problem != null) {
-      return input.problem;
-    }
+  private ServiceException failureCause() {
+
     return input.ended
         ? RequestContent.incomplete()
-        : new ProblemException(
-            Problem.of(
-                400,
-                "invalid_zstd",
-                "Content-Encoding is zstd, but the body is not valid zstd data or needs a window"
-                    + " larger than 8 MiB."));
+        : new ServiceException(
+            ErrorCode.INVALID_ZSTD,
+            "Content-Encoding is zstd, but the body is not valid zstd data or needs a window"
+                + " larger than 8 MiB.");
   }
 
   @Override

@@ -1,8 +1,8 @@
 package io.ottla.http.wire.head;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.net.InetAddress;
 import java.util.Locale;
 import java.util.Optional;
@@ -54,10 +54,9 @@ public final class HostCheck {
    * @param allowsSenderName whether {@code Origin} may be a bare domain name. A sender of
    *     CloudEvents names itself like that, and a browser never does
    * @return the origin if this is an allowed cross-origin request, otherwise empty
-   * @throws ProblemException with status 403 if the host or origin is not allowed
+   * @throws ServiceException with status 403 if the host or origin is not allowed
    */
-  public Optional<String> check(String host, RequestHeaders headers, boolean allowsSenderName)
-      throws ProblemException {
+  public Optional<String> check(String host, RequestHeaders headers, boolean allowsSenderName) {
     if (!host.equals(lastAcceptedHost)) {
       if (!host.isEmpty() && !origins.secure() && !isAllowedHost(hostName(host))) {
         throw forbidden(
@@ -115,7 +114,7 @@ public final class HostCheck {
    * Rejects a request with side effects from a same-site page on another port or host, unless its
    * origin is allowed. Such requests, for example image loads, may have no {@code Origin} header.
    */
-  public void checkUnsafeRequest(RequestHeaders headers) throws ProblemException {
+  public void checkUnsafeRequest(RequestHeaders headers) {
     if (hasFetchSite(headers, "same-site")
         && !headers.first("Origin").map(this::isAllowedOrigin).orElse(false)) {
       throw forbidden(
@@ -132,7 +131,7 @@ public final class HostCheck {
    * <p>A page can suppress {@code Referer}, but cannot forge it. It cannot change {@code
    * User-Agent} without a preflight request, which has an {@code Origin}.
    */
-  public void checkUnmarkedRequest(String host, RequestHeaders headers) throws ProblemException {
+  public void checkUnmarkedRequest(String host, RequestHeaders headers) {
     if (origins.secure()
         || !isFromBrowser(headers)
         || TRUSTWORTHY_HOST.matcher(hostName(host)).matches()) {
@@ -191,7 +190,7 @@ public final class HostCheck {
     return bracketed ? name.substring(1, name.length() - 1) : name;
   }
 
-  private static ProblemException forbidden(String detail) {
-    return new ProblemException(Problem.of(403, "forbidden_origin", detail));
+  private static ServiceException forbidden(String detail) {
+    return new ServiceException(ErrorCode.FORBIDDEN_ORIGIN, detail);
   }
 }

@@ -1,8 +1,8 @@
 package io.ottla.http.wire.head;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -75,10 +75,9 @@ public enum MediaType {
   /**
    * Selects one of the media types that a route accepts.
    *
-   * @throws ProblemException with status 415 if none fits the request
+   * @throws ServiceException with status 415 if none fits the request
    */
-  public static MediaType of(RequestHeaders headers, Set<MediaType> accepted)
-      throws ProblemException {
+  public static MediaType of(RequestHeaders headers, Set<MediaType> accepted) {
     if (accepted.contains(ANY)) {
       return ANY;
     }
@@ -92,9 +91,9 @@ public enum MediaType {
    *
    * @param contentType the {@code Content-Type} header; empty if absent, which means JSON
    * @param accepted the media types that the route accepts
-   * @throws ProblemException with status 415 if the type or charset is not accepted
+   * @throws ServiceException with status 415 if the type or charset is not accepted
    */
-  public static MediaType of(String contentType, Set<MediaType> accepted) throws ProblemException {
+  public static MediaType of(String contentType, Set<MediaType> accepted) {
     int semicolon = contentType.indexOf(';');
     String name = (semicolon < 0 ? contentType : contentType.substring(0, semicolon)).trim();
     MediaType mediaType = BY_NAME.get(name.toLowerCase(Locale.ROOT));
@@ -122,7 +121,7 @@ public enum MediaType {
     return names.toString();
   }
 
-  private static void checkCharset(String parameters) throws ProblemException {
+  private static void checkCharset(String parameters) {
     int charset = parameters.indexOf("charset=");
     if (charset >= 0) {
       String name = parameters.substring(charset + "charset=".length()).replace("\"", "").trim();
@@ -135,7 +134,7 @@ public enum MediaType {
     }
   }
 
-  private static ProblemException unsupported(String detail) {
-    return new ProblemException(Problem.of(415, "unsupported_media_type", detail));
+  private static ServiceException unsupported(String detail) {
+    return new ServiceException(ErrorCode.UNSUPPORTED_MEDIA_TYPE, detail);
   }
 }

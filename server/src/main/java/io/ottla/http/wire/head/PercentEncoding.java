@@ -1,9 +1,9 @@
 package io.ottla.http.wire.head;
 
 import com.google.common.base.Utf8;
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -54,9 +54,9 @@ public final class PercentEncoding {
   /**
    * Parses a query string into its decoded parameters.
    *
-   * @throws ProblemException with status 400 if the encoding is invalid or a parameter is repeated
+   * @throws ServiceException with status 400 if the encoding is invalid or a parameter is repeated
    */
-  public static Map<String, String> parseQuery(String rawQuery) throws ProblemException {
+  public static Map<String, String> parseQuery(String rawQuery) {
     if (rawQuery.isEmpty()) {
       return Map.of();
     }
@@ -67,20 +67,17 @@ public final class PercentEncoding {
         String name = decode(equals < 0 ? pair : pair.substring(0, equals), true);
         String value = decode(equals < 0 ? "" : pair.substring(equals + 1), true);
         if (name == null || value == null) {
-          throw new ProblemException(invalid("The query is not valid percent-encoded UTF-8."));
+          throw new ServiceException(
+              ErrorCode.INVALID_REQUEST, "The query is not valid percent-encoded UTF-8.");
         }
         if (parameters.put(name, value) != null) {
           String displayName = ServiceError.abbreviate(name);
-          throw new ProblemException(
-              invalid("\"" + displayName + "\" is given twice.").with("field", displayName));
+          throw ServiceError.invalid(displayName, "\"" + displayName + "\" is given twice.")
+              .exception();
         }
       }
     }
     return parameters;
-  }
-
-  private static Problem invalid(String detail) {
-    return Problem.of(400, "invalid_request", detail);
   }
 
   private static boolean isAscii(String text) {

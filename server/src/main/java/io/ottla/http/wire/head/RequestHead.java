@@ -1,7 +1,7 @@
 package io.ottla.http.wire.head;
 
-import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -34,10 +34,10 @@ public record RequestHead(
   /**
    * Returns the head of a request that Jetty has accepted.
    *
-   * @throws ProblemException if its URL is not ASCII, or its method or transfer coding is
+   * @throws ServiceException if its URL is not ASCII, or its method or transfer coding is
    *     unsupported
    */
-  public static RequestHead of(Request request) throws ProblemException {
+  public static RequestHead of(Request request) {
     if (request.getMethod().equals("CONNECT")) {
       // Its client may already have sent bytes for the tunnel, which must not be read as a request.
       throw badRequest("CONNECT is not supported, because this server is not a proxy.");
@@ -72,9 +72,9 @@ public record RequestHead(
    * Returns the decoded query parameters. A third party may send any, so all of its parameters but
    * {@code cluster} are omitted.
    *
-   * @throws ProblemException with status 400 if the encoding is invalid or a parameter is repeated
+   * @throws ServiceException with status 400 if the encoding is invalid or a parameter is repeated
    */
-  public Map<String, String> parseQuery() throws ProblemException {
+  public Map<String, String> parseQuery() {
     return PercentEncoding.parseQuery(
         isIngest()
             ? Stream.of(target.query().split("&", -1))
@@ -89,7 +89,7 @@ public record RequestHead(
   }
 
   /** Browsers and libraries encode these characters, but hand-typed URLs may contain them. */
-  private static void checkCharacters(String text) throws ProblemException {
+  private static void checkCharacters(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) <= ' ' || text.charAt(i) > '~') {
         String character = Character.toString(text.codePointAt(i));
@@ -101,22 +101,19 @@ public record RequestHead(
   }
 
   /** Jetty has checked that the last coding is {@code chunked}, and ignores the others. */
-  private static void checkTransferEncoding(RequestHeaders headers, HttpVersion version)
-      throws ProblemException {
+  private static void checkTransferEncoding(RequestHeaders headers, HttpVersion version) {
     if (version != HttpVersion.HTTP_1_1) {
       throw badRequest("Transfer-Encoding requires HTTP/1.1.");
     }
     if (!headers.list("Transfer-Encoding").equalsIgnoreCase("chunked")) {
-      throw new ProblemException(
-          Problem.of(
-              501,
-              "unsupported_transfer_encoding",
-              "Only the \"chunked\" Transfer-Encoding is supported. Use Content-Encoding for"
-                  + " compression."));
+      throw new ServiceException(
+          ErrorCode.UNSUPPORTED_TRANSFER_ENCODING,
+          "Only the \"chunked\" Transfer-Encoding is supported. Use Content-Encoding for"
+              + " compression.");
     }
   }
 
-  private static ProblemException badRequest(String detail) {
-    return new ProblemException(Problem.of(400, "bad_request", detail));
+  private static ServiceException badRequest(String detail) {
+    return new ServiceException(ErrorCode.BAD_REQUEST, detail);
   }
 }

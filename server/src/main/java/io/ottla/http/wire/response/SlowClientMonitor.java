@@ -1,10 +1,12 @@
 package io.ottla.http.wire.response;
 
-import io.ottla.http.problem.Problem;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.MonitoredClient;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,8 +32,8 @@ import java.util.function.LongSupplier;
  * Thread-safe. A background thread checks once per second and never blocks on a client.
  */
 public final class SlowClientMonitor implements AutoCloseable {
-  private static final Problem TIMED_OUT =
-      Problem.of(408, "request_timeout", "Timed out receiving the request.");
+  private static final ServiceError TIMED_OUT =
+      ServiceError.of(ErrorCode.REQUEST_TIMEOUT, "Timed out receiving the request.");
 
   /** The maximum time that a response waits for other responses to release memory. */
   public static final Duration RESPONSE_MEMORY_TIMEOUT = Duration.ofSeconds(5);
@@ -74,7 +76,7 @@ public final class SlowClientMonitor implements AutoCloseable {
      *
      * @param problem 408, or 503 during shutdown
      */
-    void expire(Problem problem);
+    void expire(ServiceError error);
 
     /** Returns whether this is a request that no handler has, and whose response is outstanding. */
     default boolean isUnansweredHead() {
@@ -172,7 +174,7 @@ public final class SlowClientMonitor implements AutoCloseable {
    * @param timeout replaces the request and write timeouts
    */
   public void expireForShutdown(Duration timeout) {
-    expireRequests(timeout, Problem.STOPPING);
+    expireRequests(timeout, HttpErrors.STOPPING);
     closeStalled(timeout);
   }
 
@@ -185,15 +187,15 @@ public final class SlowClientMonitor implements AutoCloseable {
   public void expireHeadsForShutdown() {
     receiving.keySet().stream()
         .filter(Receiver::isUnansweredHead)
-        .forEach(head -> head.expire(Problem.STOPPING));
+        .forEach(head -> head.expire(HttpErrors.STOPPING));
   }
 
-  private void expireRequests(Duration timeout, Problem problem) {
+  private void expireRequests(Duration timeout, ServiceError error) {
     long now = nanoTime.getAsLong();
     receiving.forEach(
         (receiver, startNanos) -> {
           if (now - startNanos > timeout.toNanos()) {
-            receiver.expire(problem);
+            receiver.expire(error);
           }
         });
   }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.handler.event.EventsQuery.ResponseFormat;
 import io.ottla.http.json.KnownFields;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ServiceException;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -54,7 +54,7 @@ class EventsFormTest {
   @Test
   void rejectsRequestWithoutAcceptableFormat() {
     assertThatThrownBy(() -> negotiate("text/html, application/json;q=0", null))
-        .isInstanceOf(ProblemException.class)
+        .isInstanceOf(ServiceException.class)
         .hasMessageContaining("application/x-ndjson");
   }
 }

@@ -3,9 +3,9 @@ package io.ottla.http.handler.event;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.TestHeaders;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.reader.ReadLimits;
 import java.nio.charset.StandardCharsets;
@@ -101,7 +101,7 @@ class EventsQueryTest {
                 .cursor())
         .contains(inHeader);
     assertThatThrownBy(() -> read(Map.of(), "lastEventId", "7"))
-        .isInstanceOf(InvalidJsonException.class)
+        .isInstanceOf(ServiceException.class)
         .hasMessageContaining("text/event-stream");
   }
 }

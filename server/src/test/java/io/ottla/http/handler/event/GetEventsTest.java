@@ -3,12 +3,13 @@ package io.ottla.http.handler.event;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.Problem;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollRequest;
 import io.ottla.service.consumer.poll.PollResult;
@@ -77,13 +78,14 @@ class GetEventsTest {
       assertThatThrownBy(
               () -> new GetEvents(new FailingReads(ErrorCode.NO_LEADER)).handle(request(accept)))
           .isInstanceOfSatisfying(
-              ProblemException.class, e -> assertThat(e.problem().status()).isEqualTo(503));
+              ServiceException.class,
+              e -> assertThat(Problem.of(e.error()).status()).isEqualTo(503));
     }
     assertThatThrownBy(
             () ->
                 new GetEvents(new FailingReads(ErrorCode.TOPIC_NOT_FOUND))
                     .handle(request("text/event-stream")))
         .isInstanceOfSatisfying(
-            ProblemException.class, e -> assertThat(e.problem().status()).isEqualTo(404));
+            ServiceException.class, e -> assertThat(Problem.of(e.error()).status()).isEqualTo(404));
   }
 }

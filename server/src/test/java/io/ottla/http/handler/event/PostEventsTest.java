@@ -4,8 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.Problem;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Request.RequestMemory;
 import io.ottla.http.routing.RequestHandler;
@@ -17,6 +16,7 @@ import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.QuotaTracker;
@@ -123,11 +123,11 @@ class PostEventsTest {
             jsonHandler(ServiceResult.rejected(NOT_COMMITTED)),
             bytesHandler(ServiceResult.rejected(NOT_COMMITTED)))) {
       Map<String, String> query = handler instanceof PostEvents ? Map.of() : Map.of("topic", "t");
-      ProblemException problem =
+      ServiceException problem =
           catchThrowableOfType(
-              ProblemException.class,
+              ServiceException.class,
               () -> handler.handle(request(query, "{\"topic\":\"t\",\"value\":1}")));
-      Reply.Buffered reply = Reply.problem(problem.problem());
+      Reply.Buffered reply = Reply.problem(Problem.of(problem.error()));
 
       assertThat(reply.status()).isEqualTo(503);
       assertThat(reply.headers()).containsEntry("Retry-After", "1");
@@ -144,13 +144,13 @@ class PostEventsTest {
     byte[] largeBatch = batch(1_000).getBytes(UTF_8);
     byte[] smallBatch = batch(10).getBytes(UTF_8);
 
-    ProblemException problem =
+    ServiceException problem =
         catchThrowableOfType(
-            ProblemException.class,
+            ServiceException.class,
             () -> jsonHandler(committed()).handle(request(largeBatch, smallPool)));
 
     assertThat(requests).isEmpty();
-    assertThat(text(Reply.problem(problem.problem())))
+    assertThat(text(Reply.problem(Problem.of(problem.error()))))
         .contains("\"code\":\"overloaded\"", "\"retriable\":true", "\"may_be_appended\":false");
     assertThat(smallPool.tryReserve(99_000)).as("reservation of nearly all the rest").isTrue();
     assertThat(jsonHandler(committed()).handle(request(smallBatch, smallPool)).status())
@@ -161,9 +161,9 @@ class PostEventsTest {
   void batchThatAloneExceedsThePoolIsNotRetriable() {
     Request request = request(batch(1_000).getBytes(UTF_8), new MemoryPool(100_000));
 
-    InvalidJsonException rejection =
+    ServiceException rejection =
         catchThrowableOfType(
-            InvalidJsonException.class, () -> jsonHandler(committed()).handle(request));
+            ServiceException.class, () -> jsonHandler(committed()).handle(request));
 
     assertThat(rejection.error().code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
   }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.fuzz.FuzzInputs;
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
-import io.ottla.http.json.InvalidJsonException;
+import io.ottla.platform.result.ServiceException;
 
 /**
  * Fuzzes manifests, and with them the fields of the routes that create topics, queues, webhooks and
@@ -49,10 +49,10 @@ public final class ManifestFuzzTarget {
             new Bound(1024, 4096),
             () -> FuzzInputs.texts(MANIFEST, "topics:\n- name: a"),
             ManifestFuzzTarget::parse)
-        .rejectingWith(InvalidJsonException.class);
+        .rejectingWith(ServiceException.class);
   }
 
-  private static boolean parse(byte[] input) throws InvalidJsonException {
+  private static boolean parse(byte[] input) {
     var _ = ManifestParser.parse(new String(input, UTF_8));
     return true;
   }

@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.github.luben.zstd.Zstd;
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ServiceException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -42,11 +42,10 @@ public final class BodyDecoderFuzzTargets {
   private static FuzzTarget target(
       String name, Callable<List<byte[]>> seeds, Function<ByteSource, BodyDecoder> decoders) {
     return new FuzzTarget(name, new Bound(512, 256), seeds, input -> decode(input, decoders))
-        .rejectingWith(ProblemException.class);
+        .rejectingWith(ServiceException.class);
   }
 
-  private static boolean decode(byte[] input, Function<ByteSource, BodyDecoder> decoders)
-      throws ProblemException {
+  private static boolean decode(byte[] input, Function<ByteSource, BodyDecoder> decoders) {
     var in = new ByteArrayInputStream(input);
     byte[] buffer = new byte[16 * 1024];
     try (BodyDecoder decoder =

@@ -6,8 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdOutputStreamNoFinalizer;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.Problem;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ServiceException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
@@ -56,7 +57,7 @@ class BodyDecoderTest {
     return format == Format.ZSTD ? new ZstdDecoder(encoded, memory) : new DeflateDecoder(encoded);
   }
 
-  private byte[] decode(Format format, byte[] encoded, Random random) throws ProblemException {
+  private byte[] decode(Format format, byte[] encoded, Random random) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (BodyDecoder decoder = decoder(format, GzipDecoderTest.randomChunks(encoded, random))) {
       byte[] buffer = new byte[1 + random.nextInt(10_000)];
@@ -70,15 +71,14 @@ class BodyDecoderTest {
   }
 
   private String errorCode(Format format, byte[] encoded) {
-    return catchThrowableOfType(
-            ProblemException.class, () -> decode(format, encoded, new Random(1)))
-        .problem()
-        .code();
+    return Problem.nameOf(
+        catchThrowableOfType(ServiceException.class, () -> decode(format, encoded, new Random(1)))
+            .code());
   }
 
   @ParameterizedTest
   @EnumSource
-  void decodesRegardlessOfChunkSizes(Format format) throws IOException, ProblemException {
+  void decodesRegardlessOfChunkSizes(Format format) throws IOException {
     for (long seed = 1; seed <= 8; seed++) {
       Random random = new Random(seed);
       byte[] plain = new byte[random.nextInt(seed == 8 ? 3_000_000 : 200_000)];
@@ -92,7 +92,7 @@ class BodyDecoderTest {
 
   @ParameterizedTest
   @EnumSource
-  void emptyBodyDecodesToNoBytes(Format format) throws ProblemException {
+  void emptyBodyDecodesToNoBytes(Format format) {
     assertThat(decode(format, new byte[0], new Random(1))).isEmpty();
   }
 
@@ -112,7 +112,7 @@ class BodyDecoderTest {
   }
 
   @Test
-  void decodesConcatenatedZstdFrames() throws ProblemException {
+  void decodesConcatenatedZstdFrames() {
     byte[] frame = Zstd.compress(TEXT);
     byte[] twoFrames = Arrays.copyOf(frame, 2 * frame.length);
     System.arraycopy(frame, 0, twoFrames, frame.length, frame.length);
@@ -136,9 +136,9 @@ class BodyDecoderTest {
     byte[] encoded = Zstd.compress(new byte[12 << 20]);
     MemoryPool smallPool = new MemoryPool(1 << 20);
 
-    ProblemException exception =
+    ServiceException exception =
         catchThrowableOfType(
-            ProblemException.class,
+            ServiceException.class,
             () -> {
               try (ZstdDecoder decoder =
                   new ZstdDecoder(
@@ -150,7 +150,7 @@ class BodyDecoderTest {
               }
             });
 
-    assertThat(exception.problem().code()).isEqualTo("overloaded");
+    assertThat(Problem.of(exception.error()).code()).isEqualTo("overloaded");
     assertThat(smallPool.reservedBytes()).isZero();
   }
 

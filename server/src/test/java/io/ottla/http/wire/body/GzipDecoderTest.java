@@ -4,7 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.Problem;
+import io.ottla.platform.result.ServiceException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
@@ -35,7 +36,7 @@ class GzipDecoderTest {
     };
   }
 
-  private static byte[] decode(byte[] encoded, long seed) throws ProblemException {
+  private static byte[] decode(byte[] encoded, long seed) {
     Random random = new Random(seed);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (GzipDecoder gunzip = new GzipDecoder(randomChunks(encoded, random))) {
@@ -91,7 +92,7 @@ class GzipDecoderTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-  void decodesRegardlessOfChunkSizes(long seed) throws IOException, ProblemException {
+  void decodesRegardlessOfChunkSizes(long seed) throws IOException {
     Random random = new Random(seed);
     ByteArrayOutputStream expected = new ByteArrayOutputStream();
     ByteArrayOutputStream encoded = new ByteArrayOutputStream();
@@ -107,7 +108,7 @@ class GzipDecoderTest {
   }
 
   @Test
-  void skipsAllOptionalHeaderFields() throws ProblemException {
+  void skipsAllOptionalHeaderFields() {
     for (int flags = 0; flags < 32; flags++) {
       assertThat(decode(member(flags), flags)).as("flags %d", flags).isEqualTo(TEXT);
     }
@@ -143,6 +144,7 @@ class GzipDecoderTest {
   }
 
   private static String errorCode(byte[] encoded) {
-    return catchThrowableOfType(ProblemException.class, () -> decode(encoded, 1)).problem().code();
+    return Problem.nameOf(
+        catchThrowableOfType(ServiceException.class, () -> decode(encoded, 1)).code());
   }
 }

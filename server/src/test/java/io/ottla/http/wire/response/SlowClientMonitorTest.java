@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.problem.Problem;
+import io.ottla.platform.result.ServiceError;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -24,8 +25,8 @@ class SlowClientMonitorTest {
     private volatile int status;
 
     @Override
-    public void expire(Problem problem) {
-      status = problem.status();
+    public void expire(ServiceError error) {
+      status = Problem.statusOf(error.code());
     }
   }
 

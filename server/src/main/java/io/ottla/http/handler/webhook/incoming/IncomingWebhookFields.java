@@ -1,7 +1,6 @@
 package io.ottla.http.handler.webhook.incoming;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.KnownFields;
 import io.ottla.service.webhook.incoming.IncomingWebhookUpdate;
@@ -50,7 +49,7 @@ public final class IncomingWebhookFields {
   private IncomingWebhookFields() {}
 
   /** Parses and validates the fields, as far as that does not depend on the present settings. */
-  public static IncomingWebhookUpdate parse(Fields fields) throws InvalidJsonException {
+  public static IncomingWebhookUpdate parse(Fields fields) {
     Optional<String> signatureHeader =
         fields.has("signature_header")
             ? Optional.of(
@@ -79,8 +78,7 @@ public final class IncomingWebhookFields {
   }
 
   private static <T> Optional<T> parseChoice(
-      Fields fields, String field, List<T> choices, Function<T, String> nameOf)
-      throws InvalidJsonException {
+      Fields fields, String field, List<T> choices, Function<T, String> nameOf) {
     Optional<String> text = fields.text(field);
     List<String> names = choices.stream().map(nameOf).toList();
     if (text.isPresent() && !names.contains(text.get())) {
@@ -89,8 +87,7 @@ public final class IncomingWebhookFields {
     return text.map(name -> choices.get(names.indexOf(name)));
   }
 
-  private static Optional<String> parseSource(Fields fields, String field)
-      throws InvalidJsonException {
+  private static Optional<String> parseSource(Fields fields, String field) {
     String source = fields.text(field).orElse("");
     if (source.isEmpty()) {
       return Optional.empty();
@@ -108,7 +105,7 @@ public final class IncomingWebhookFields {
     return Optional.of(source);
   }
 
-  private static List<String> parseKeptHeaders(Fields fields) throws InvalidJsonException {
+  private static List<String> parseKeptHeaders(Fields fields) {
     Set<String> names = new LinkedHashSet<>();
     for (String name : fields.texts("keep_headers")) {
       names.add(parseHeaderName(fields, "keep_headers", name));
@@ -123,8 +120,7 @@ public final class IncomingWebhookFields {
     return List.copyOf(names);
   }
 
-  private static String parseHeaderName(Fields fields, String field, String text)
-      throws InvalidJsonException {
+  private static String parseHeaderName(Fields fields, String field, String text) {
     if (!HEADER_NAME.matcher(text).matches()) {
       throw fields.invalid(
           field, "has a value that is not an HTTP header name of at most 100 characters");

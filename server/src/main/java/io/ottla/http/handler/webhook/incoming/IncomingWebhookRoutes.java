@@ -6,8 +6,6 @@ import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
-import io.ottla.http.json.InvalidJsonException;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.head.MediaType;
@@ -65,7 +63,7 @@ public final class IncomingWebhookRoutes {
    * Consents to deliveries (CloudEvents, "HTTP 1.1 Web Hooks for Event Delivery", section 4). Every
    * sender gets consent, because each of its requests is verified.
    */
-  private Reply handshake(Request request) throws ProblemException {
+  private Reply handshake(Request request) {
     if (request.headers().first("WebHook-Request-Origin").isEmpty()) {
       return Reply.allow(List.of("OPTIONS", "POST"));
     }
@@ -110,7 +108,7 @@ public final class IncomingWebhookRoutes {
   record IncomingWebhookListJson(
       List<IncomingWebhookJson> incomingWebhooks, Optional<String> nextCursor) {}
 
-  private Reply create(Request request) throws InvalidJsonException, ProblemException {
+  private Reply create(Request request) {
     Fields fields = request.fields(IncomingWebhookFields.CREATION.and(CLUSTER_FIELD));
     String name = fields.requiredText("name");
     if (!fields.has("topic")) {
@@ -124,7 +122,7 @@ public final class IncomingWebhookRoutes {
     return Reply.json(201, toJson(created, RequestSummary.EMPTY));
   }
 
-  private Reply list(Request request) throws InvalidJsonException, ProblemException {
+  private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "topic", "limit", "cursor"));
     Optional<String> topic = fields.text("topic");
     List<WebhookRef> matches =
@@ -142,11 +140,11 @@ public final class IncomingWebhookRoutes {
         200, new IncomingWebhookListJson(withStatistics(page.items(), 1), PAGING.nextCursor(page)));
   }
 
-  private Reply describe(Request request) throws InvalidJsonException, ProblemException {
+  private Reply describe(Request request) {
     return reply(find(request, request.fields(CLUSTER_FIELD)));
   }
 
-  private Reply alter(Request request) throws InvalidJsonException, ProblemException {
+  private Reply alter(Request request) {
     Fields fields = request.fields(IncomingWebhookFields.UPDATE.and(CLUSTER_FIELD));
     IncomingWebhookUpdate update = IncomingWebhookFields.parse(fields);
     WebhookRef ref = find(request, fields);
@@ -154,14 +152,13 @@ public final class IncomingWebhookRoutes {
         orProblem(services.incomingWebhooks().alter(ref.cluster(), ref.webhook().name(), update)));
   }
 
-  private Reply delete(Request request) throws InvalidJsonException, ProblemException {
+  private Reply delete(Request request) {
     WebhookRef ref = find(request, request.fields(CLUSTER_FIELD));
     orProblem(services.incomingWebhooks().delete(ref.cluster(), ref.webhook().name()));
     return Reply.noContent();
   }
 
-  private WebhookRef find(Request request, Fields fields)
-      throws InvalidJsonException, ProblemException {
+  private WebhookRef find(Request request, Fields fields) {
     return orProblem(
         services
             .incomingWebhooks()

@@ -3,15 +3,14 @@ package io.ottla.http.handler.webhook.incoming;
 import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
-import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -48,7 +47,7 @@ final class PostIngest implements RequestHandler {
   record IngestedJson(int stored, int repeatedCount) {}
 
   @Override
-  public Reply handle(Request request) throws ProblemException {
+  public Reply handle(Request request) {
     IncomingWebhooks webhooks = services.incomingWebhooks();
     WebhookRef ref =
         orProblem(
@@ -56,7 +55,6 @@ final class PostIngest implements RequestHandler {
                 Permissions.ALL,
                 Optional.ofNullable(request.query().get("cluster")),
                 request.pathParameter(0)));
-    Problem problem;
     try {
       var provided = new ProviderRequest(request);
       verify(ref.webhook(), provided);
@@ -74,27 +72,24 @@ final class PostIngest implements RequestHandler {
       webhooks.statistics().recordSuccess(current.webhook(), result.stored() > 0);
       // Slack would show a body to the user of a command.
       return isSlack ? Reply.text("") : Reply.json(200, result);
-    } catch (InvalidJsonException e) {
-      problem = Problem.of(e.error());
-    } catch (ProblemException e) {
-      problem = e.problem();
+    } catch (ServiceException e) {
+      Problem problem = Problem.of(e.error());
+      webhooks
+          .statistics()
+          .recordRejection(ref.webhook(), problem.status(), problem.code(), problem.detail());
+      throw e;
     }
-    webhooks
-        .statistics()
-        .recordRejection(ref.webhook(), problem.status(), problem.code(), problem.detail());
-    throw new ProblemException(problem);
   }
 
-  private void verify(IncomingWebhook webhook, ProviderRequest request) throws ProblemException {
+  private void verify(IncomingWebhook webhook, ProviderRequest request) {
     long nowMs = services.incomingWebhooks().clock().millis();
     Optional<String> failure = SignatureVerifier.check(webhook, request.signedParts(), nowMs);
     if (failure.isPresent()) {
-      throw new ProblemException(Problem.of(401, "invalid_signature", failure.get()));
+      throw new ServiceException(ErrorCode.INVALID_SIGNATURE, failure.get());
     }
   }
 
-  private IngestedJson publish(WebhookRef ref, List<Event> events, MemoryReservation memory)
-      throws ProblemException {
+  private IngestedJson publish(WebhookRef ref, List<Event> events, MemoryReservation memory) {
     var request =
         new ProduceRequest(
             Optional.of(ref.cluster().name()),
@@ -113,9 +108,8 @@ final class PostIngest implements RequestHandler {
       String detail =
           "An event with the same id but a different key or value is already stored. Check"
               + " id_from.";
-      throw new ProblemException(
-          Problem.of(
-              new ServiceError(error.code(), detail, error.mayBeAppended(), error.attributes())));
+      throw new ServiceError(error.code(), detail, error.mayBeAppended(), error.attributes())
+          .exception();
     }
     int repeated =
         (int)

@@ -9,16 +9,17 @@ import io.ottla.cluster.append.Event;
 import io.ottla.http.handler.event.PostCloudEvents;
 import io.ottla.http.handler.event.TraceHeaders;
 import io.ottla.http.json.Ascii;
-import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.json.JsonScanner;
 import io.ottla.http.json.KeyPointer;
-import io.ottla.http.problem.ProblemException;
+import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.PercentEncoding;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.webhook.incoming.SignatureVerifier;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.IncomingWebhook.Mapping;
@@ -76,7 +77,7 @@ final class ProviderRequest {
    * Returns the request's CloudEvents, or else one event whose value is the body or its form. May
    * overwrite the body, so no method may be called afterwards.
    */
-  List<Event> toEvents(IncomingWebhook webhook) throws InvalidJsonException, ProblemException {
+  List<Event> toEvents(IncomingWebhook webhook) {
     Mapping mapping = webhook.mapping();
     List<Event> events = parse(webhook.verification());
     List<Header> kept = headersNamed(mapping.keepHeaders());
@@ -92,20 +93,20 @@ final class ProviderRequest {
             .memory()
             .request()
             .tryReserve(mapped.stream().mapToLong(Event::sizeBytes).sum())) {
-      throw ProblemException.overloaded().notAppended();
+      throw HttpErrors.OVERLOADED.notAppended().exception();
     }
     return mapped;
   }
 
   /** Returns the text with which Slack verifies a URL, or empty for any other request. */
-  Optional<String> slackChallenge() throws InvalidJsonException {
+  Optional<String> slackChallenge() {
     return UTF_8.encode("url_verification").equals(extract("/type", body()))
         ? Optional.ofNullable(extract("/challenge", body()))
             .map(text -> UTF_8.decode(text).toString())
         : Optional.empty();
   }
 
-  private List<Event> parse(Verification method) throws InvalidJsonException, ProblemException {
+  private List<Event> parse(Verification method) {
     if ((method == Verification.GITHUB || method == Verification.SLACK) && isForm()) {
       var contentType = new Header("content-type", "application/json".getBytes(UTF_8));
       return List.of(new Event(null, null, formAsJson(), List.of(contentType), Event.NO_TIMESTAMP));
@@ -120,7 +121,7 @@ final class ProviderRequest {
   }
 
   /** Returns a form's field {@code payload} if it has no other, and else an object of strings. */
-  private ByteBuffer formAsJson() throws InvalidJsonException, ProblemException {
+  private ByteBuffer formAsJson() {
     byte[] bytes = request.body();
     int length = request.bodyLengthBytes();
     long separators = IntStream.range(0, length).filter(i -> bytes[i] == '&').count();
@@ -128,16 +129,16 @@ final class ProviderRequest {
       return decodePayload();
     }
     if (separators >= MAX_FORM_FIELDS) {
-      throw InvalidJsonException.field(
-          "body", "A form may have at most " + MAX_FORM_FIELDS + " fields.");
+      throw ServiceError.invalid("body", "A form may have at most " + MAX_FORM_FIELDS + " fields.")
+          .exception();
     }
     if (!request.memory().request().tryReserve((long) FORM_COPIES * length)) {
-      throw ProblemException.overloaded().notAppended();
+      throw HttpErrors.OVERLOADED.notAppended().exception();
     }
     Map<String, String> fields;
     try {
       fields = PercentEncoding.parseQuery(ISO_8859_1.decode(body()).toString());
-    } catch (ProblemException e) {
+    } catch (ServiceException e) {
       // Its message would quote the body.
       throw malformedForm();
     }
@@ -148,7 +149,7 @@ final class ProviderRequest {
   }
 
   /** Overwrites the body, because concurrent bodies can leave no memory for a copy. */
-  private ByteBuffer decodePayload() throws InvalidJsonException {
+  private ByteBuffer decodePayload() {
     // The hash is that of the signed bytes.
     var _ = bodyHash.get();
     byte[] bytes = request.body();
@@ -162,13 +163,14 @@ final class ProviderRequest {
     return Ascii.slice(bytes, from, Json.skipTrailingWhitespace(bytes, from, end));
   }
 
-  private static InvalidJsonException malformedForm() {
-    return InvalidJsonException.field(
-        "body", "The form is not percent-encoded UTF-8, or repeats a field.");
+  private static ServiceException malformedForm() {
+    return ServiceError.invalid(
+            "body", "The form is not percent-encoded UTF-8, or repeats a field.")
+        .exception();
   }
 
   /** Lets the body select the structured or batched mode, because Content-Type is not signed. */
-  private List<Event> parseSigned() throws InvalidJsonException, ProblemException {
+  private List<Event> parseSigned() {
     boolean isBatch = extract("/0/specversion", body()) != null;
     if (isBatch || extract("/specversion", body()) != null) {
       return PostCloudEvents.parseJson(request, /* assignsIds= */ true, isBatch);
@@ -178,7 +180,7 @@ final class ProviderRequest {
         .toList();
   }
 
-  private List<Event> parseByHeaders() throws InvalidJsonException, ProblemException {
+  private List<Event> parseByHeaders() {
     if (MediaType.isCloudEvent(request.headers())) {
       return PostCloudEvents.parse(request, /* assignsIds= */ true);
     }
@@ -191,8 +193,7 @@ final class ProviderRequest {
    *
    * @param idSuffix distinguishes the events of a batch whose id comes from the whole request
    */
-  private Event map(Event event, Mapping mapping, List<Header> kept, String idSuffix)
-      throws InvalidJsonException {
+  private Event map(Event event, Mapping mapping, List<Header> kept, String idSuffix) {
     List<Header> headers = new ArrayList<>(event.headers());
     for (Header header : kept) {
       if (event.headers().stream().noneMatch(own -> own.name().equals(header.name()))) {
@@ -215,8 +216,9 @@ final class ProviderRequest {
           Mapping.isPointer(source)
               ? "at " + source + " in a JSON body"
               : "in the header " + source;
-      throw InvalidJsonException.field(
-          "id_from", "There is no id of 1 to " + Event.MAX_ID_BYTES + " bytes " + place + ".");
+      throw ServiceError.invalid(
+              "id_from", "There is no id of 1 to " + Event.MAX_ID_BYTES + " bytes " + place + ".")
+          .exception();
     }
     return mapped.withId(UTF_8.decode(id) + suffix);
   }
@@ -225,8 +227,7 @@ final class ProviderRequest {
    * Returns the body's hash, a header, or the string or number at a JSON Pointer into the value.
    * Returns null if there is none.
    */
-  private @Nullable ByteBuffer extract(String source, @Nullable ByteBuffer value)
-      throws InvalidJsonException {
+  private @Nullable ByteBuffer extract(String source, @Nullable ByteBuffer value) {
     if (source.equals(Mapping.BODY_HASH)) {
       return ByteBuffer.wrap(bodyHash.get().getBytes(UTF_8));
     }
@@ -245,7 +246,7 @@ final class ProviderRequest {
         : KeyPointer.parse(source, source).extractKey(bytes, from, to, /* keyOptional= */ true);
   }
 
-  private List<Header> headersNamed(List<String> names) throws InvalidJsonException {
+  private List<Header> headersNamed(List<String> names) {
     List<Header> headers = new ArrayList<>();
     for (String name : names) {
       asciiHeader(name).ifPresent(value -> headers.add(new Header(name, value)));
@@ -254,10 +255,10 @@ final class ProviderRequest {
   }
 
   /** Rejects other characters, because the HTTP parser has not preserved them. */
-  private Optional<byte[]> asciiHeader(String name) throws InvalidJsonException {
+  private Optional<byte[]> asciiHeader(String name) {
     Optional<String> value = header(name);
     if (value.isPresent() && value.get().chars().anyMatch(c -> c >= 0x80)) {
-      throw InvalidJsonException.field(name, "The header " + name + " must be ASCII.");
+      throw ServiceError.invalid(name, "The header " + name + " must be ASCII.").exception();
     }
     return value.map(text -> text.getBytes(UTF_8));
   }
