@@ -9,6 +9,7 @@ import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.TestTokenRegistries;
 import io.ottla.security.token.Token;
 import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
@@ -174,7 +175,7 @@ class TokenSynchronizerTest {
     Node full = nodes.getLast();
     full.failWritesTo("tokens.json");
     try (TokenRegistry registry =
-        TokenRegistry.start(full.tokens.file(), InstantSource.system(), new AuditLog())) {
+        TestTokenRegistries.start(full.tokens.file(), InstantSource.system(), new AuditLog())) {
       registry.follow(full);
       Principal connected = registry.authenticate(revoked).orElseThrow();
 
@@ -202,7 +203,7 @@ class TokenSynchronizerTest {
     String local = node.tokens.create("local", ADMIN, Optional.empty()).secret().reveal();
 
     try (TokenRegistry registry =
-        TokenRegistry.start(node.tokens.file(), InstantSource.fixed(now), new AuditLog())) {
+        TestTokenRegistries.start(node.tokens.file(), InstantSource.fixed(now), new AuditLog())) {
       List<Principal> principals =
           Stream.of(replicated, inDoubt, local)
               .map(secret -> registry.authenticate(secret).orElseThrow())

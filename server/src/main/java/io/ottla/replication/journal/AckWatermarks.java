@@ -31,7 +31,6 @@ public final class AckWatermarks implements AutoCloseable {
 
   private final int brokerId;
   private final AckWatermarkFile file;
-  private final boolean loadedIntact;
   private final IoScheduler scheduler;
 
   /** Run by {@link #flushAsync}. A no-op until {@link #startPeriodicWrites} is called. */
@@ -61,9 +60,9 @@ public final class AckWatermarks implements AutoCloseable {
       IoScheduler scheduler) {
     this.brokerId = brokerId;
     this.file = file;
-    this.loadedIntact = watermarks.isPresent();
     this.watermarks = Map.copyOf(watermarks.orElse(Map.of()));
-    this.needsSync = loadedIntact; // The previous process may have been killed before the fsync.
+    // The previous process may have been killed before the fsync.
+    this.needsSync = watermarks.isPresent();
     this.scheduler = scheduler;
   }
 
@@ -91,11 +90,6 @@ public final class AckWatermarks implements AutoCloseable {
   public static Optional<AckWatermark> read(Disk disk, Path brokerDirectory, UUID group)
       throws IOException {
     return AckWatermarkFile.read(disk, brokerDirectory).map(watermarks -> watermarks.get(group));
-  }
-
-  /** Returns whether the file existed and was intact when it was opened. */
-  public boolean wasLoadedIntact() {
-    return loadedIntact;
   }
 
   /** Returns an immutable snapshot of all watermarks, by group id. */

@@ -177,9 +177,4 @@ final class PinnedSources {
     }
     pinned.source.read(checkpoint.files().get(fileNumber), chunk, positionBytes);
   }
-
-  /** Returns the number of currently pinned sources. */
-  int count() {
-    return sources.size();
-  }
 }

@@ -118,13 +118,9 @@ public final class PeerServer implements AutoCloseable {
   }
 
   /**
-   * Returns the number of requests received, excluding heartbeats. It is constant on an idle node.
+   * Returns the number of requests received, excluding heartbeats, by {@link
+   * PeerService#requestType}. It is constant on an idle node.
    */
-  public long requestCount() {
-    return requestCounts.values().stream().mapToLong(LongAdder::sum).sum();
-  }
-
-  /** Returns the parts of {@link #requestCount}, by {@link PeerService#requestType}. */
   public Map<String, Long> requestCounts() {
     Map<String, Long> counts = new TreeMap<>();
     requestCounts.forEach((type, count) -> counts.put(type, count.sum()));

@@ -119,18 +119,6 @@ public final class TokenRegistry implements Authenticator, AutoCloseable {
   }
 
   /**
-   * Loads the tokens and starts monitoring the file for changes.
-   *
-   * @throws IOException if the file is missing or corrupt
-   */
-  public static TokenRegistry start(TokenFile file, InstantSource clock, AuditLog auditLog)
-      throws IOException {
-    TokenRegistry registry = open(file, clock, auditLog);
-    registry.startReloading();
-    return registry;
-  }
-
-  /**
    * Loads the tokens, without writing any file.
    *
    * @throws IOException if the file is corrupt, or has been lost

@@ -150,9 +150,4 @@ public interface LeaderReplica {
 
   /** Returns the usage of HTTP or Kafka producer state, without visiting the group's queues. */
   StateUsage producerUsage(StateKind kind);
-
-  /** Returns the current usage of one kind of state that data groups store. */
-  default StateUsage usage(StateKind kind) {
-    return usage().stream().filter(usage -> usage.kind() == kind).findAny().orElseThrow();
-  }
 }

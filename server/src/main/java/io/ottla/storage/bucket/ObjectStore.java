@@ -53,13 +53,6 @@ public interface ObjectStore extends AutoCloseable {
    */
   InputStream open(String key, long positionBytes, long lengthBytes) throws IOException;
 
-  /** Reads an entire object into memory. Intended for small objects. */
-  default byte[] get(String key) throws IOException {
-    try (InputStream in = open(key)) {
-      return in.readAllBytes();
-    }
-  }
-
   /** Reads exactly the given range of an object into memory. */
   default byte[] get(String key, long positionBytes, int lengthBytes) throws IOException {
     try (var in = new DataInputStream(open(key, positionBytes, lengthBytes))) {

@@ -26,16 +26,6 @@ public final class LogTimestamps {
   }
 
   /**
-   * Returns the offset of the first record whose timestamp is at least {@code timestampMs}, or
-   * empty if there is none.
-   */
-  public OptionalLong offsetForTimestamp(long timestampMs) throws IOException {
-    return findFirstAtOrAfter(timestampMs)
-        .map(result -> OptionalLong.of(result.offset()))
-        .orElse(OptionalLong.empty());
-  }
-
-  /**
    * Returns the offset and timestamp of the first record whose timestamp is at least {@code
    * timestampMs}, or empty if there is none.
    */
@@ -68,9 +58,9 @@ public final class LogTimestamps {
   }
 
   /**
-   * Approximates {@link #offsetForTimestamp} from indexes and batch headers, without reading
-   * records. The result lies between the start and end offsets, and is monotonic in the timestamp
-   * as long as the log does not change. Corruption reduces its accuracy.
+   * Approximates the offset of {@link #findFirstAtOrAfter} from indexes and batch headers, without
+   * reading records. The result lies between the start and end offsets, and is monotonic in the
+   * timestamp as long as the log does not change. Corruption reduces its accuracy.
    */
   OptionalLong estimateOffset(long timestampMs) throws IOException {
     return searchAsLong(

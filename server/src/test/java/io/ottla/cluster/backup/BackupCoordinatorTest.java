@@ -24,6 +24,7 @@ import io.ottla.storage.bucket.FaultyStore.Request;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.StoredObjects;
 import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.Seeds;
 import java.io.ByteArrayInputStream;
@@ -547,7 +548,7 @@ class BackupCoordinatorTest {
   void copyOfTheBucketThatMayLackOffloadedSegmentsIsNotContinued() throws IOException {
     MemoryStore outdated = new MemoryStore();
     for (ObjectInfo object : objects.list("")) {
-      assertThat(outdated.create(object.key(), objects.get(object.key()))).isTrue();
+      assertThat(outdated.create(object.key(), StoredObjects.read(objects, object.key()))).isTrue();
     }
     cluster.participant(1).requestSnapshot(1);
     cluster.writeAndBackUp();
@@ -581,7 +582,7 @@ class BackupCoordinatorTest {
 
   private void corruptNewestRestorePoint() throws IOException {
     String key = archive.directory() + "/" + ObjectKeys.restorePoint(archive.newestNumber());
-    byte[] bytes = objects.get(key);
+    byte[] bytes = StoredObjects.read(objects, key);
     bytes[bytes.length / 2] ^= 1;
     objects.overwrite(key, bytes);
   }

@@ -12,6 +12,7 @@ import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.StoredObjects;
 import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.time.Duration;
@@ -40,7 +41,7 @@ class DamageMonitorTest {
   }
 
   private void flipBit(String key) throws IOException {
-    byte[] bytes = objects.get(archive.directory() + "/" + key);
+    byte[] bytes = StoredObjects.read(objects, archive.directory() + "/" + key);
     bytes[bytes.length / 2] ^= 1;
     objects.overwrite(archive.directory() + "/" + key, bytes);
   }

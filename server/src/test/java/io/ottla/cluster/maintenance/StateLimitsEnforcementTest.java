@@ -38,6 +38,7 @@ import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProducerSequence;
 import io.ottla.service.produce.RegisterProducer;
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.limit.StateKind;
@@ -290,11 +291,9 @@ class StateLimitsEnforcementTest {
   }
 
   private static StateUsage usage(TestDeployment deployment) {
-    return cluster(deployment)
-        .dataGroup(1)
-        .localLeader()
-        .orElseThrow()
-        .usage(StateKind.HTTP_PRODUCER_STATE);
+    return StateUsages.of(
+        cluster(deployment).dataGroup(1).localLeader().orElseThrow(),
+        StateKind.HTTP_PRODUCER_STATE);
   }
 
   private static ServiceResult<TopicDescription> increasePartitions(

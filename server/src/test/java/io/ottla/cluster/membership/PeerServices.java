@@ -8,7 +8,8 @@ public final class PeerServices {
 
   /** Returns the number of requests that a node has received, excluding heartbeats. */
   public static long requestCount(Nodes node) {
-    return ((SocketTransport) node.transport()).server().requestCount();
+    return ((SocketTransport) node.transport())
+        .server().requestCounts().values().stream().mapToLong(Long::longValue).sum();
   }
 
   /** Makes a node unreachable for its peers, until it is restarted. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.LaggingSchemas;
 import io.ottla.platform.time.ClockReading;
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.LogOffsets;
@@ -208,11 +209,11 @@ final class ScannedPartition {
     leader = new QueueTable(() -> limits, () -> 1);
     leader.load(checkpoint);
     scanner = new PartitionScanner("t", schemas, ID, _ -> false, this::readClock);
-    assertThat(leader.heapBytes()).isEqualTo(follower.heapBytes());
+    assertThat(StateUsages.heapBytes(leader)).isEqualTo(StateUsages.heapBytes(follower));
   }
 
   long heapBytes() {
-    return leader.heapBytes();
+    return StateUsages.heapBytes(leader);
   }
 
   QueueCounts counts(long queue) {

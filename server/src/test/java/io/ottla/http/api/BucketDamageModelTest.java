@@ -33,6 +33,7 @@ import io.ottla.state.producer.DedupToken;
 import io.ottla.state.transaction.TransactionStep.AddParticipants;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionalId;
+import io.ottla.storage.bucket.StoredObjects;
 import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
@@ -115,7 +116,7 @@ class BucketDamageModelTest {
     int baseOffset = target == Target.ACTIVE_SEGMENT ? 30 : 10 * random.nextInt(3);
     String segment = "%s/0/%020d.log".formatted(topicId, baseOffset);
     String key = chooseObject(target, target.isAbortIndex() ? ABORT_INDEX : segment, random);
-    bucket.damage(damage, key, random.nextInt(bucket.objects.get(key).length));
+    bucket.damage(damage, key, random.nextInt(StoredObjects.read(bucket.objects, key).length));
 
     var settings = TestBucketSettings.withScrubInterval(bucket.settings(), Duration.ofMillis(200));
     try (var server =

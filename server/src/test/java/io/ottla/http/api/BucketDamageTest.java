@@ -16,6 +16,7 @@ import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.StoredObjects;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -77,7 +78,7 @@ class BucketDamageTest {
       assertThat(MetricsPage.read(api).value("ottla_backup_damaged_objects", "cluster", "c1"))
           .isOne();
       key = bucket.keysContaining(damage.required("object").asString()).getFirst();
-      original = before.get(key);
+      original = StoredObjects.read(before, key);
     }
 
     try (var server = DamagedBucket.open(directory, settings)) {
@@ -168,7 +169,7 @@ class BucketDamageTest {
               .filter(k -> k.endsWith(name))
               .findAny()
               .orElseThrow();
-      bucket.objects.overwrite(key, new byte[before.get(key).length]);
+      bucket.objects.overwrite(key, new byte[StoredObjects.read(before, key).length]);
 
       backUp(api, "").problem(422, "damaged_backup");
     }

@@ -17,6 +17,7 @@ import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
+import io.ottla.security.token.TestTokenRegistries;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
@@ -66,7 +67,7 @@ class ClientCertificateAuthenticationTest {
             .create("reader", Permissions.parse("describe:*"), Optional.empty())
             .secret()
             .reveal();
-    tokenRegistry = TokenRegistry.start(file, InstantSource.system(), new AuditLog());
+    tokenRegistry = TestTokenRegistries.start(file, InstantSource.system(), new AuditLog());
     identity =
         TlsIdentity.start(
             new TlsFiles(

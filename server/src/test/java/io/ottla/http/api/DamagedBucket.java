@@ -14,6 +14,7 @@ import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.storage.bucket.StoredObjects;
 import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.storage.segment.SegmentSummary;
 import java.io.IOException;
@@ -161,7 +162,7 @@ final class DamagedBucket {
 
   /** Flips a bit at a position, truncates the object there, or removes it. */
   void damage(Damage damage, String key, int positionBytes) throws IOException {
-    byte[] bytes = objects.get(key);
+    byte[] bytes = StoredObjects.read(objects, key);
     switch (damage) {
       case FLIPPED_BIT -> {
         bytes[positionBytes] ^= 1;

@@ -12,6 +12,7 @@ import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.TestTokenRegistries;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
@@ -217,7 +218,7 @@ class PermissionsTest {
       createToken(
           caller.getKey(), Permissions.of(caller.getValue().stream().map(Grant::parse).toList()));
     }
-    tokenRegistry = TokenRegistry.start(file, InstantSource.system(), new AuditLog());
+    tokenRegistry = TestTokenRegistries.start(file, InstantSource.system(), new AuditLog());
     server =
         EmbeddedDeployment.open(
             directory.resolve("data"),

@@ -29,6 +29,7 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.oidc.IdentityProvider;
 import io.ottla.security.oidc.ProviderConfig;
+import io.ottla.security.token.TestTokenRegistries;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
@@ -122,7 +123,7 @@ class ReadGrantTest {
             .create("limited", Permissions.parse("read:large?mine"), limits, Optional.empty())
             .secret()
             .reveal();
-    registry = TokenRegistry.start(tokens.file(), InstantSource.system(), new AuditLog());
+    registry = TestTokenRegistries.start(tokens.file(), InstantSource.system(), new AuditLog());
     server =
         EmbeddedDeployment.open(
             directory.resolve("data"),

@@ -8,6 +8,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authorization.Permissions;
+import io.ottla.security.token.TestTokenRegistries;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
@@ -77,7 +78,7 @@ class SchemaRegistryTest {
               .reveal());
     }
     client = HttpClient.newHttpClient();
-    tokenRegistry = TokenRegistry.start(file, InstantSource.system(), new AuditLog());
+    tokenRegistry = TestTokenRegistries.start(file, InstantSource.system(), new AuditLog());
     var security =
         new HttpServer.Security(
             AuthenticatorChain.of(List.of(tokenRegistry), Optional.empty()),

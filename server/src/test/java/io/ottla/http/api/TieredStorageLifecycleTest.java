@@ -22,6 +22,7 @@ import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.Operation;
+import io.ottla.storage.bucket.StoredObjects;
 import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.HangTimeout;
@@ -414,7 +415,8 @@ class TieredStorageLifecycleTest {
   private void loseFirstSegment() throws IOException {
     for (ObjectInfo object : memory.list("")) {
       if (object.key().contains("/segment/")
-          && new String(memory.get(object.key()), ISO_8859_1).contains(TieredTopic.keyAt(0))) {
+          && new String(StoredObjects.read(memory, object.key()), ISO_8859_1)
+              .contains(TieredTopic.keyAt(0))) {
         memory.delete(object.key());
       }
     }

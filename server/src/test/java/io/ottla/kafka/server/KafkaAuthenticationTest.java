@@ -19,6 +19,7 @@ import io.ottla.security.tls.ReloadListener;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
+import io.ottla.security.token.TestTokenRegistries;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.Tokens;
@@ -87,7 +88,7 @@ class KafkaAuthenticationTest {
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());
     createToken("first");
-    tokenRegistry = TokenRegistry.start(file, InstantSource.system(), new AuditLog());
+    tokenRegistry = TestTokenRegistries.start(file, InstantSource.system(), new AuditLog());
     AuthenticatorChain authenticators =
         AuthenticatorChain.of(
             List.of(tokenRegistry),

@@ -46,8 +46,7 @@ class AckWatermarksTest {
   @Test
   void watermarkSurvivesReopen() throws Exception {
     try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
-      assertThat(watermarks.wasLoadedIntact()).isFalse();
-      assertThat(watermarks.forGroup(GROUP)).isEmpty();
+      assertThat(watermarks.all()).isEmpty();
       for (int index = 1; index <= 5; index++) {
         int currentIndex = index;
         watermarks.update(GROUP, _ -> watermark(3, currentIndex));
@@ -55,7 +54,7 @@ class AckWatermarksTest {
     }
 
     try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
-      assertThat(watermarks.wasLoadedIntact()).isTrue();
+      assertThat(directory.resolve("acked.damaged")).doesNotExist();
       assertThat(watermarks.forGroup(GROUP)).contains(watermark(3, 5));
       watermarks.recordRebuild(GROUP, TermIndex.valueOf(2, 9));
       assertThat(watermarks.forGroup(GROUP).orElseThrow().lastDurable())
@@ -234,8 +233,7 @@ class AckWatermarksTest {
     Files.write(file, bytes);
 
     try (AckWatermarks watermarks = AckWatermarks.open(disk, directory, 1)) {
-      assertThat(watermarks.wasLoadedIntact()).isFalse();
-      assertThat(watermarks.forGroup(GROUP)).isEmpty();
+      assertThat(watermarks.all()).isEmpty();
     }
 
     assertThat(directory.resolve("acked.damaged")).hasBinaryContent(bytes);

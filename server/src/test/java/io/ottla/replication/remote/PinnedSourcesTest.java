@@ -99,7 +99,7 @@ class PinnedSourcesTest {
     AtomicLong nowNanos = new AtomicLong();
     PinnedSources sources = new PinnedSources(idleTimeout, nowNanos::get);
     SourceLease activeLease = sources.add(new FakeSource());
-    sources.add(new FakeSource());
+    SourceLease idleLease = sources.add(new FakeSource());
 
     nowNanos.addAndGet(idleTimeout.toNanos() - 1);
     assertThat(sources.read(activeLease.id(), 0, 0, 5)).isPresent();
@@ -109,6 +109,7 @@ class PinnedSourcesTest {
     assertThat(sources.read(activeLease.id(), 0, 0, 5)).isPresent();
     nowNanos.addAndGet(idleTimeout.toNanos());
     Awaitility.await().until(() -> closeCount.get() == 2);
-    assertThat(sources.count()).isZero();
+    assertThat(sources.read(activeLease.id(), 0, 0, 5)).isEmpty();
+    assertThat(sources.read(idleLease.id(), 0, 0, 5)).isEmpty();
   }
 }

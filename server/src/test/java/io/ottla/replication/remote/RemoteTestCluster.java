@@ -140,7 +140,10 @@ final class RemoteTestCluster implements AutoCloseable {
    * Returns the number of requests that the running nodes have received, except node heartbeats.
    */
   long raftRequestCount() {
-    return runningNodes.values().stream().mapToLong(node -> node.server.requestCount()).sum();
+    return runningNodes.values().stream()
+        .flatMap(node -> node.server.requestCounts().values().stream())
+        .mapToLong(Long::longValue)
+        .sum();
   }
 
   Path brokerDirectory(int id) {

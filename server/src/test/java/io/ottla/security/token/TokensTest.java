@@ -74,7 +74,7 @@ class TokensTest {
   @Test
   void registryPicksUpFileChanges() throws Exception {
     CreatedToken first = create("first");
-    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(file, clock, auditLog)) {
       Principal principal = registry.authenticate(first.secret().reveal()).orElseThrow();
       assertThat(principal.name()).isEqualTo("first");
 
@@ -94,7 +94,7 @@ class TokensTest {
     String invalidSecret =
         validSecret.substring(0, validSecret.length() - 1)
             + (validSecret.endsWith("x") ? "y" : "x");
-    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(file, clock, auditLog)) {
       assertThat(registry.authenticate(invalidSecret)).isEmpty();
       assertThat(registry.authenticate("")).isEmpty();
       assertThat(registry.authenticate(validSecret + "\n")).isEmpty();
@@ -115,7 +115,7 @@ class TokensTest {
   @Test
   void expiredTokenIsRejectedAndItsNameCanBeReused() throws Exception {
     CreatedToken created = tokens.create("web", Permissions.ALL, Optional.of(Duration.ofHours(1)));
-    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(file, clock, auditLog)) {
       Principal principal = registry.authenticate(created.secret().reveal()).orElseThrow();
 
       now = now.plus(Duration.ofHours(1));
@@ -147,7 +147,7 @@ class TokensTest {
     String revoked = create("first").secret().reveal();
     byte[] oldCopy = Files.readAllBytes(file.path());
     String current;
-    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(file, clock, auditLog)) {
       current = create("second").secret().reveal();
       tokens.revoke("first");
 
@@ -161,7 +161,7 @@ class TokensTest {
     }
 
     Tokens restarted = commandLine(file.path());
-    try (TokenRegistry registry = TokenRegistry.start(restarted.file(), clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(restarted.file(), clock, auditLog)) {
       assertThat(registry.authenticate(revoked)).isEmpty();
       assertThat(registry.authenticate(current)).isPresent();
       assertThat(restarted.list()).extracting(Token::name).containsExactly("second");
@@ -178,7 +178,7 @@ class TokensTest {
   void oldCopyStaysStaleHoweverOftenItIsChanged() throws Exception {
     String revoked = create("first").secret().reveal();
     Path copy = Files.copy(file.path(), directory.resolve("copy.json"));
-    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(file, clock, auditLog)) {
       tokens.revoke("first");
       for (int i = 0; i < 3; i++) {
         commandLine(copy).create("other-" + i, Permissions.ALL, Optional.empty());
@@ -195,7 +195,7 @@ class TokensTest {
   void fileThatIsMaintainedElsewhereCanBeInstalledAfterEachChange() throws Exception {
     String first = create("first").secret().reveal();
     Path copy = Files.copy(file.path(), directory.resolve("copy.json"));
-    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(file, clock, auditLog)) {
       commandLine(copy).create("second", Permissions.ALL, Optional.empty());
       Files.move(
           Files.copy(copy, directory.resolve("next")), file.path(), StandardCopyOption.ATOMIC_MOVE);
@@ -216,7 +216,7 @@ class TokensTest {
   void editByHandChangesNothingAndIsAudited() throws Exception {
     String secret = create("web").secret().reveal();
     String original = Files.readString(file.path());
-    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(file, clock, auditLog)) {
       Files.writeString(file.path(), original.replaceFirst("(?s)(\"tokens\" : ).*", "$1[]}"));
       registry.pollNow();
 
@@ -229,13 +229,13 @@ class TokensTest {
   void oldCopyDoesNotUndoARevocationThatWasMadeWhileTheServerWasStopped() throws Exception {
     String secret = create("leaked").secret().reveal();
     String original = Files.readString(file.path());
-    TokenRegistry.start(file, clock, auditLog).close();
+    TestTokenRegistries.start(file, clock, auditLog).close();
 
     commandLine(file.path()).revoke("leaked");
     Files.writeString(file.path(), original);
 
     var restarted = new TokenFile(new SystemDisk(), file.path());
-    try (TokenRegistry registry = TokenRegistry.start(restarted, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(restarted, clock, auditLog)) {
       assertThat(registry.authenticate(secret)).isEmpty();
     }
   }
@@ -243,7 +243,7 @@ class TokensTest {
   @Test
   void missingOrCorruptFileLocksNobodyOutAndPreventsNoRevocation() throws Exception {
     CreatedToken created = create("web");
-    try (TokenRegistry registry = TokenRegistry.start(file, clock, auditLog)) {
+    try (TokenRegistry registry = TestTokenRegistries.start(file, clock, auditLog)) {
       Files.delete(file.path());
       registry.pollNow();
       assertThat(registry.authenticate(created.secret().reveal())).isPresent();
@@ -269,7 +269,7 @@ class TokensTest {
 
   @Test
   void invalidFileProducesDescriptiveError() throws Exception {
-    assertThatThrownBy(() -> TokenRegistry.start(file, clock, auditLog))
+    assertThatThrownBy(() -> TestTokenRegistries.start(file, clock, auditLog))
         .isInstanceOf(IOException.class);
 
     Files.writeString(file.path(), "{\"version\":9,\"tokens\":[]}");

@@ -12,6 +12,7 @@ import io.ottla.state.datagroup.CommandResult.Duplicate;
 import io.ottla.state.datagroup.CommandResult.NotAppended;
 import io.ottla.state.datagroup.CommandResult.Reason;
 import io.ottla.state.datagroup.KafkaBatches;
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.BatchValidationResult;
@@ -72,10 +73,9 @@ class AppendBatchesTest {
               cluster.dataGroups().stream()
                   .allMatch(
                       group ->
-                          group
-                                  .localLeader()
-                                  .orElseThrow()
-                                  .usage(StateKind.KAFKA_PRODUCER_STATE)
+                          StateUsages.of(
+                                      group.localLeader().orElseThrow(),
+                                      StateKind.KAFKA_PRODUCER_STATE)
                                   .used()
                               == 0));
       assertThat(reason(append(deployment, 0, 2, "c"))).isEqualTo(Reason.PRODUCER_EXPIRED);

@@ -6,6 +6,7 @@ import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.log.LogConfig;
+import io.ottla.storage.log.Logs;
 import io.ottla.storage.log.PartitionLog;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.OpenFileCache;
@@ -64,7 +65,7 @@ public final class TestPartitionLogs implements PartitionReader, AutoCloseable {
   @Override
   public OffsetLookup offsetForTimestamp(UUID topicId, int partition, long timestampMs)
       throws IOException {
-    OptionalLong found = logs.get(partition).timestamps().offsetForTimestamp(timestampMs);
+    OptionalLong found = Logs.offsetForTimestamp(logs.get(partition), timestampMs);
     return found.isPresent()
         ? new OffsetLookup.Found(found.getAsLong(), timestampMs, 0)
         : new OffsetLookup.NotFound(logs.get(partition).endOffset());

@@ -87,7 +87,7 @@ class DataGroupQueuesTest {
     apply(DataCommand.OfTransaction.of(new ApplyParts(2, List.of(part))));
 
     assertThat(reference.stateMachine.find(TOPIC, 0).endOffset()).isEqualTo(60);
-    assertThat(reference.stateMachine.queues().heapBytes()).isZero();
+    assertThat(StateUsages.heapBytes(reference.stateMachine.queues())).isZero();
   }
 
   private static DataCommand.Append scheduledAppend(int events, long dueMs) {

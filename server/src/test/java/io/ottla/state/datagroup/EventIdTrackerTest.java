@@ -424,6 +424,6 @@ class EventIdTrackerTest {
   }
 
   private long usedBytes() {
-    return reference.stateMachine.usage(StateKind.EVENT_IDS).used();
+    return StateUsages.of(reference.stateMachine, StateKind.EVENT_IDS).used();
   }
 }

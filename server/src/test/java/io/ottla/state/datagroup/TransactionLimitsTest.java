@@ -419,7 +419,7 @@ class TransactionLimitsTest {
           .schedules()
           .forEachScheduled(TOPIC, 0, (offset, _) -> offsets.add(offset));
       assertThat(offsets).containsExactly(1L);
-      assertThat(replica.stateMachine.queues().heapBytes()).isEqualTo(10);
+      assertThat(StateUsages.heapBytes(replica.stateMachine.queues())).isEqualTo(10);
     }
   }
 

@@ -4,6 +4,7 @@ import static io.ottla.state.queue.QueueState.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.time.ClockReading;
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -219,7 +220,7 @@ final class JobFixture {
   /** Replaces the replica with that of a child group, to which a split has moved the partition. */
   void splitReplica() {
     byte[] moved = replica.splitOff(_ -> true);
-    assertThat(replica.heapBytes()).isZero();
+    assertThat(StateUsages.heapBytes(replica)).isZero();
     restoreReplica(moved);
   }
 
@@ -231,7 +232,7 @@ final class JobFixture {
       throw new UncheckedIOException(e);
     }
     assertThat(replica.toBytes()).isEqualTo(table.toBytes());
-    assertThat(replica.heapBytes()).isEqualTo(table.heapBytes());
+    assertThat(StateUsages.heapBytes(replica)).isEqualTo(StateUsages.heapBytes(table));
   }
 
   Optional<QueueResult> apply(QueueKey target, QueueCommand command) {

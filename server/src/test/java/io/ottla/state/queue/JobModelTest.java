@@ -3,6 +3,7 @@ package io.ottla.state.queue;
 import static io.ottla.state.queue.QueueState.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -106,7 +107,7 @@ class JobModelTest {
       assertThat(dueTimes).as("undelivered jobs").isEmpty();
       checkListing();
       queue.trim(queue.endOffset());
-      assertThat(queue.table.heapBytes()).isZero();
+      assertThat(StateUsages.heapBytes(queue.table)).isZero();
     }
 
     private long randomDueMs() {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.time.ClockReading;
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.queue.QueueActivity.Throughput;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -164,7 +165,7 @@ class JobUpdateTest {
     }
     queue.restartReplica();
 
-    assertThat(queue.table.heapBytes())
+    assertThat(StateUsages.heapBytes(queue.table))
         .isLessThanOrEqualTo(LIMIT_BYTES + 4000 * DueIndex.ENTRY_BYTES);
     assertThat(queue.list(JobState.SCHEDULED)).hasSize(4000 - cancelled).isSorted();
     queue.advance(5000);

@@ -3,6 +3,7 @@ package io.ottla.state.queue;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueResult.CancelErasedResult;
@@ -102,7 +103,7 @@ class QueueErasuresTest {
     assertThat(counts.ready()).isEqualTo(10_000);
     assertThat(queue.list(JobState.DEAD)).containsExactly(0L);
     assertThat(queue.change(19_999, QueueState.NEVER)).as("cancelling another job").isTrue();
-    assertThat(queue.table.heapBytes()).isLessThan(40_000 / 3);
+    assertThat(StateUsages.heapBytes(queue.table)).isLessThan(40_000 / 3);
     queue.restartReplica();
     queue.trim(queue.endOffset());
     assertThat(queue.query(QueueView::counts).expired())

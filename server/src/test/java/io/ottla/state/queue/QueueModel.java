@@ -1,6 +1,7 @@
 package io.ottla.state.queue;
 
 import io.ottla.platform.time.ClockReading;
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -398,7 +399,9 @@ public final class QueueModel implements Runnable {
           replica.load(checkpoint);
           advanceClock(0);
           check(Arrays.equals(replica.toBytes(), table.toBytes()), "replicas: checkpoints differ");
-          check(replica.heapBytes() == table.heapBytes(), "replicas: memory usage differs");
+          check(
+              StateUsages.heapBytes(replica) == StateUsages.heapBytes(table),
+              "replicas: memory usage differs");
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
@@ -425,7 +428,7 @@ public final class QueueModel implements Runnable {
         liveEvents().filter(this::isDueFirstDelivery).count() == counts.ready(),
         "completeness: wrong number of events that are due");
     check(
-        table.heapBytes() <= LIMIT_BYTES + (long) DueIndex.ENTRY_BYTES * events.size(),
+        StateUsages.heapBytes(table) <= LIMIT_BYTES + (long) DueIndex.ENTRY_BYTES * events.size(),
         "bounds: the state exceeds its limit");
   }
 
@@ -446,7 +449,7 @@ public final class QueueModel implements Runnable {
     }
     check(liveEvents().findAny().isEmpty(), "progress: an event was never delivered");
     forEachReplica(queues -> queues.trim(KEY.topicId(), 0, events.size()));
-    check(table.heapBytes() == 0, "bounds: state remains after draining");
+    check(StateUsages.heapBytes(table) == 0, "bounds: state remains after draining");
   }
 
   private Stream<EventState> liveEvents() {

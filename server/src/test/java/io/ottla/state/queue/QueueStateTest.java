@@ -3,6 +3,7 @@ package io.ottla.state.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.time.ClockReading;
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -141,7 +142,7 @@ class QueueStateTest {
 
     workers.forEach(each -> each.process(10, _ -> AckType.ACCEPT));
 
-    assertThat(table.heapBytes()).isEqualTo(10L * events);
+    assertThat(StateUsages.heapBytes(table)).isEqualTo(10L * events);
     advance(HOUR_MS - 1);
     for (int due = 0; due < 10; due++) {
       for (Worker each : workers) {
@@ -182,7 +183,7 @@ class QueueStateTest {
       advance(DAY_MS);
     }
 
-    assertThat(table.heapBytes()).isEqualTo(DueIndex.ENTRY_BYTES);
+    assertThat(StateUsages.heapBytes(table)).isEqualTo(DueIndex.ENTRY_BYTES);
     assertThat(table.schedules().nextFreeableMs(nowMs)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts().accepted()).isEqualTo(101);
@@ -219,7 +220,7 @@ class QueueStateTest {
 
     assertThat(worker.counts())
         .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, 0, Optional.empty(), 0));
-    assertThat(table.heapBytes()).isZero();
+    assertThat(StateUsages.heapBytes(table)).isZero();
   }
 
   @Test
@@ -254,7 +255,7 @@ class QueueStateTest {
     assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.retrying());
     assertThat(small.counts())
         .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, 0, 0, Optional.empty(), 0));
-    assertThat(table.heapBytes()).isLessThanOrEqualTo(8000);
+    assertThat(StateUsages.heapBytes(table)).isLessThanOrEqualTo(8000);
   }
 
   @Test
@@ -372,7 +373,7 @@ class QueueStateTest {
     for (int offset = 0; offset < 2000; offset += 2) {
       worker.ack(new Ack(AckType.ACCEPT, lease, offset, offset + 1L));
       worker.take(1);
-      assertThat(table.heapBytes()).isLessThanOrEqualTo(64_000);
+      assertThat(StateUsages.heapBytes(table)).isLessThanOrEqualTo(64_000);
     }
 
     assertThat(worker.take(1)).isEmpty();

@@ -2,6 +2,7 @@ package io.ottla.state.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.state.datagroup.StateUsages;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.queue.QueueCommand.Ack;
@@ -45,7 +46,7 @@ class RestoreStateTest {
     original.ack(new Ack(AckType.ACCEPT, 1, 0, 1));
     original.advance(120_000);
 
-    assertThat(original.table.heapBytes()).isZero();
+    assertThat(StateUsages.heapBytes(original.table)).isZero();
   }
 
   private List<RestoreState> exportDeadLetter() {

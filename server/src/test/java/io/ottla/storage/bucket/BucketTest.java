@@ -55,10 +55,11 @@ class BucketTest extends ObjectStoreContract {
   void readsAreCountedAndNeverWrite() throws IOException {
     objects.create("a", randomBytes(10));
 
-    bucket.get("a");
-    assertThatThrownBy(() -> bucket.get("b")).isInstanceOf(NoSuchObjectException.class);
+    StoredObjects.read(bucket, "a");
+    assertThatThrownBy(() -> StoredObjects.read(bucket, "b"))
+        .isInstanceOf(NoSuchObjectException.class);
     faults.inject(Fault.SHORT_BODY);
-    assertThatThrownBy(() -> bucket.get("a")).isInstanceOf(BucketException.class);
+    assertThatThrownBy(() -> StoredObjects.read(bucket, "a")).isInstanceOf(BucketException.class);
 
     Bucket.Counters gets = bucket.counters().get(Operation.GET);
     assertThat(List.of(gets.requests(), gets.errors(), gets.bytes())).containsExactly(3L, 1L, 15L);
@@ -78,6 +79,6 @@ class BucketTest extends ObjectStoreContract {
         .isInstanceOf(BucketException.class);
     faults.deliverDelayed();
 
-    assertThat(bucket.get("a")).isEqualTo(randomBytes(2));
+    assertThat(StoredObjects.read(bucket, "a")).isEqualTo(randomBytes(2));
   }
 }

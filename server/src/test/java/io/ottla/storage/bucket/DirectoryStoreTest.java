@@ -52,7 +52,8 @@ class DirectoryStoreTest extends ObjectStoreContract {
   @Test
   void missingDirectoryIsNotAnEmptyStore() {
     assertThatThrownBy(() -> store.list("")).hasMessageContaining("the directory does not exist");
-    assertThatThrownBy(() -> store.get("a")).isExactlyInstanceOf(BucketException.class);
+    assertThatThrownBy(() -> StoredObjects.read(store, "a"))
+        .isExactlyInstanceOf(BucketException.class);
     assertThat(root()).doesNotExist();
   }
 
@@ -73,13 +74,14 @@ class DirectoryStoreTest extends ObjectStoreContract {
   void unmountedVolumeIsNotReportedAsMissingObjects() throws IOException {
     store.create("a", new byte[1]);
     ObjectStore reader = newStore();
-    assertThat(reader.get("a")).hasSize(1);
+    assertThat(StoredObjects.read(reader, "a")).hasSize(1);
 
     Files.move(root(), directory.resolve("volume"));
     Files.createDirectory(root());
 
     for (ObjectStore each : List.of(store, reader)) {
-      assertThatThrownBy(() -> each.get("a")).isExactlyInstanceOf(BucketException.class);
+      assertThatThrownBy(() -> StoredObjects.read(each, "a"))
+          .isExactlyInstanceOf(BucketException.class);
       assertThatThrownBy(() -> each.list("")).hasMessageContaining("unmounted");
       assertThatThrownBy(() -> each.listDirectories("")).hasMessageContaining("unmounted");
       assertThatThrownBy(() -> each.delete("a")).hasMessageContaining("unmounted");

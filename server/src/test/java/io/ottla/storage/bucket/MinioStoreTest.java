@@ -34,7 +34,7 @@ class MinioStoreTest extends ObjectStoreContract {
   @Test
   void missingBucketIsNotAMissingObject() {
     try (ObjectStore missing = url("missing").open()) {
-      assertThatThrownBy(() -> missing.get("a"))
+      assertThatThrownBy(() -> StoredObjects.read(missing, "a"))
           .isExactlyInstanceOf(BucketException.class)
           .hasMessageContaining("the bucket does not exist");
     }

@@ -53,7 +53,7 @@ abstract class ObjectStoreContract {
     assertThat(store.create("a/b", randomBytes(10))).isTrue();
     assertThat(store.create("a/b", randomBytes(20))).isFalse();
 
-    assertThat(store.get("a/b")).isEqualTo(randomBytes(10));
+    assertThat(StoredObjects.read(store, "a/b")).isEqualTo(randomBytes(10));
   }
 
   @Test
@@ -61,7 +61,7 @@ abstract class ObjectStoreContract {
     store.replace("a/b", Content.of(randomBytes(10)));
     store.replace("a/b", Content.of(randomBytes(20)));
 
-    assertThat(store.get("a/b")).isEqualTo(randomBytes(20));
+    assertThat(StoredObjects.read(store, "a/b")).isEqualTo(randomBytes(20));
   }
 
   @Test
@@ -78,7 +78,7 @@ abstract class ObjectStoreContract {
     }
 
     assertThat(IntStream.range(0, 8).filter(writer -> results.get(writer).resultNow()))
-        .containsExactly((int) store.get("restore-point/1")[0]);
+        .containsExactly((int) StoredObjects.read(store, "restore-point/1")[0]);
   }
 
   @Test
@@ -93,7 +93,7 @@ abstract class ObjectStoreContract {
                 Content.of(new byte[0]),
                 Content.of(Arrays.copyOfRange(bytes, 400_000, 600_000)))));
 
-    assertThat(store.get("a")).isEqualTo(bytes);
+    assertThat(StoredObjects.read(store, "a")).isEqualTo(bytes);
     assertThat(store.get("a", 7, 500_000)).isEqualTo(Arrays.copyOfRange(bytes, 7, 500_007));
     assertThat(store.get("a", 599_999, 1)).containsExactly(bytes[599_999]);
     assertThat(store.get("a", 5, 0)).isEmpty();
@@ -103,7 +103,7 @@ abstract class ObjectStoreContract {
   void storesEmptyObject() throws IOException {
     store.create("a", new byte[0]);
 
-    assertThat(store.get("a")).isEmpty();
+    assertThat(StoredObjects.read(store, "a")).isEmpty();
   }
 
   @Test
@@ -141,7 +141,8 @@ abstract class ObjectStoreContract {
     store.delete("a/b/c");
     store.delete("a/b/c");
 
-    assertThatThrownBy(() -> store.get("a/b/c")).isInstanceOf(NoSuchObjectException.class);
+    assertThatThrownBy(() -> StoredObjects.read(store, "a/b/c"))
+        .isInstanceOf(NoSuchObjectException.class);
     assertThatThrownBy(() -> store.get("a/b/c", 0, 1)).isInstanceOf(NoSuchObjectException.class);
     assertThat(store.listDirectories("")).isEmpty();
   }
@@ -182,7 +183,8 @@ abstract class ObjectStoreContract {
   void rejectsKeysThatCouldLeaveTheStore(String key) {
     assertThatThrownBy(() -> store.create(key, new byte[1]))
         .hasMessageContaining("invalid object key");
-    assertThatThrownBy(() -> store.get(key)).hasMessageContaining("invalid object key");
+    assertThatThrownBy(() -> StoredObjects.read(store, key))
+        .hasMessageContaining("invalid object key");
     assertThatThrownBy(() -> store.delete(key)).hasMessageContaining("invalid object key");
   }
 }

@@ -34,7 +34,7 @@ class RetryingStoreTest extends ObjectStoreContract {
     AtomicInteger responses = new AtomicInteger();
     faults.inject(Fault.SHORT_BODY, _ -> responses.incrementAndGet() % 6 > 0);
 
-    assertThat(retrying.get("a")).isEqualTo(bytes);
+    assertThat(StoredObjects.read(retrying, "a")).isEqualTo(bytes);
     assertThat(retrying.get("a", 100, 500)).isEqualTo(Arrays.copyOfRange(bytes, 100, 600));
 
     assertThat(counted.counters().get(Operation.GET).bytes() - earlierBytes).isEqualTo(1_500);
@@ -55,7 +55,8 @@ class RetryingStoreTest extends ObjectStoreContract {
 
   @Test
   void missingObjectIsRequestedOnce() {
-    assertThatThrownBy(() -> retrying.get("a")).isInstanceOf(NoSuchObjectException.class);
+    assertThatThrownBy(() -> StoredObjects.read(retrying, "a"))
+        .isInstanceOf(NoSuchObjectException.class);
 
     assertThat(faults.requests()).hasSize(1);
   }

@@ -80,7 +80,7 @@ class S3StoreTest {
   void explainsErrorsThatDoNotMeanAMissingObject(int status, String code, String explanation) {
     server.createContext("/", exchange -> sendError(exchange, status, code));
 
-    assertThatThrownBy(() -> store.get("a"))
+    assertThatThrownBy(() -> StoredObjects.read(store, "a"))
         .isExactlyInstanceOf(BucketException.class)
         .hasMessageContainingAll("s3://name/prefix", explanation);
   }
@@ -222,7 +222,8 @@ class S3StoreTest {
           throw new IOException("closes the connection");
         });
 
-    assertThatThrownBy(() -> store.get("a")).isExactlyInstanceOf(BucketException.class);
+    assertThatThrownBy(() -> StoredObjects.read(store, "a"))
+        .isExactlyInstanceOf(BucketException.class);
     assertThatThrownBy(() -> store.get("a", 1, 2))
         .hasMessageContaining("received the entire object");
   }
@@ -255,7 +256,7 @@ class S3StoreTest {
     Thread caller = Thread.currentThread();
     server.createContext("/", exchange -> caller.interrupt());
 
-    Throwable failure = catchThrowable(() -> store.get("a"));
+    Throwable failure = catchThrowable(() -> StoredObjects.read(store, "a"));
 
     assertThat(Thread.interrupted()).isTrue();
     assertThat(failure).isInstanceOf(InterruptedIOException.class);

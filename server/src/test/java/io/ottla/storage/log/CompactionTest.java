@@ -99,7 +99,7 @@ class CompactionTest {
           .extracting(RecordBatch::logAppendTimeMs)
           .containsExactly(1_001L, RecordBatch.NO_LOG_APPEND_TIME, 1_004L);
       assertThat(remaining).extracting(RecordBatch::recordCount).containsExactly(1, 2, 1);
-      assertThat(log.timestamps().offsetForTimestamp(1_002)).hasValue(4);
+      assertThat(Logs.offsetForTimestamp(log, 1_002)).hasValue(4);
     }
   }
 
@@ -122,7 +122,7 @@ class CompactionTest {
         assertThat(batches.get(i).leaderEpoch()).isEqualTo(i);
         assertThat(TestRecords.of(batches.get(i))).isEmpty();
       }
-      assertThat(log.timestamps().offsetForTimestamp(0)).hasValue(nextOffset);
+      assertThat(Logs.offsetForTimestamp(log, 0)).hasValue(nextOffset);
       assertThat(Logs.readAll(log, 1000)).hasSize((int) (20 - nextOffset));
     }
   }
@@ -321,7 +321,7 @@ class CompactionTest {
 
       log.read(19, 1); // evicts the first segment from the open-file cache
       onOpen.set(compaction);
-      assertThat(log.timestamps().offsetForTimestamp(15)).hasValue(2);
+      assertThat(Logs.offsetForTimestamp(log, 15)).hasValue(2);
       assertThat(log.segments().getFirst().compactions()).isEqualTo(2);
 
       log.read(19, 1);

@@ -140,7 +140,7 @@ class ConcurrentReadersTest {
       while (!writerDone.get() || passes == 0) {
         long endOffset = log.endOffset();
         for (long timestampMs = 0; timestampMs < endOffset; timestampMs += 170) {
-          assertThat(log.timestamps().offsetForTimestamp(timestampMs).orElseThrow())
+          assertThat(Logs.offsetForTimestamp(log, timestampMs).orElseThrow())
               .isEqualTo(timestampMs);
         }
         passes++;

@@ -211,7 +211,7 @@ class LogDamageTest {
   private static List<OptionalLong> offsetsByTime(PartitionLog log) throws IOException {
     List<OptionalLong> offsets = new ArrayList<>();
     for (int time = 0; time <= 10 * RECORDS; time += 5) {
-      offsets.add(log.timestamps().offsetForTimestamp(time));
+      offsets.add(Logs.offsetForTimestamp(log, time));
     }
     return offsets;
   }

@@ -204,7 +204,7 @@ class LogTieringTest {
       log.tiering().recall(log.tiering().nextRecall(0, 1, 5000).orElseThrow());
 
       for (long offset = 0; offset < log.endOffset(); offset += 7) {
-        assertThat(log.timestamps().offsetForTimestamp(1000 + offset)).hasValue(offset);
+        assertThat(Logs.offsetForTimestamp(log, 1000 + offset)).hasValue(offset);
       }
       assertThat(readCommitted(log)).isEqualTo(committed);
     }

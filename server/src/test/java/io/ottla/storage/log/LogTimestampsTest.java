@@ -39,7 +39,7 @@ class LogTimestampsTest {
         for (long time = 990; time <= timeMs; time += 1 + random.nextInt(20)) {
           assertThat(log.timestamps().estimateOffset(time))
               .as("seed %d time %d synced %s", seed, time, synced)
-              .isEqualTo(log.timestamps().offsetForTimestamp(time));
+              .isEqualTo(Logs.offsetForTimestamp(log, time));
         }
         log.capture().flush();
       }

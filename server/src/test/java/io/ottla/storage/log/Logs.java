@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
@@ -26,6 +27,18 @@ import java.util.function.LongPredicate;
 /** Test helpers for building batches and for reading, compacting and corrupting partition logs. */
 public final class Logs {
   private Logs() {}
+
+  /**
+   * Returns the offset of the first record whose timestamp is at least {@code timestampMs}, or
+   * empty if there is none.
+   */
+  public static OptionalLong offsetForTimestamp(PartitionLog log, long timestampMs)
+      throws IOException {
+    return log.timestamps()
+        .findFirstAtOrAfter(timestampMs)
+        .map(result -> OptionalLong.of(result.offset()))
+        .orElse(OptionalLong.empty());
+  }
 
   /**
    * Returns every record of the log as {@code offset=value}, reading {@code maxBytes} at a time.

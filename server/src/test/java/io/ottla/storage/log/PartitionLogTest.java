@@ -150,13 +150,11 @@ class PartitionLogTest {
       assertThat(log.segments().size()).isGreaterThan(5);
       for (int time = 990; time <= 1595; time++) {
         long expected = Math.max(0, (time - 1000 + 4) / 5);
-        assertThat(log.timestamps().offsetForTimestamp(time))
-            .as("time %d", time)
-            .hasValue(expected);
+        assertThat(Logs.offsetForTimestamp(log, time)).as("time %d", time).hasValue(expected);
       }
-      assertThat(log.timestamps().offsetForTimestamp(1596)).isEqualTo(OptionalLong.empty());
+      assertThat(Logs.offsetForTimestamp(log, 1596)).isEqualTo(OptionalLong.empty());
       log.advanceLogStartOffset(31);
-      assertThat(log.timestamps().offsetForTimestamp(0)).hasValue(31);
+      assertThat(Logs.offsetForTimestamp(log, 0)).hasValue(31);
     }
   }
 
@@ -177,7 +175,7 @@ class PartitionLogTest {
         for (int i = timestamps.size() - 1; i >= 0; i--) {
           expected = timestamps.get(i) >= time ? i : expected;
         }
-        assertThat(log.timestamps().offsetForTimestamp(time).orElse(-1))
+        assertThat(Logs.offsetForTimestamp(log, time).orElse(-1))
             .as("seed %d time %d", seed, time)
             .isEqualTo(expected);
       }

@@ -182,8 +182,7 @@ class RandomCompactionTest {
       assertThat(describe(read(fromOffset, 500)))
           .isEqualTo(describe(model.tailMap(fromOffset).values()));
       long timestampMs = 1_700_000_000_000L + random.nextInt(6000) - 1000;
-      assertThat(log.timestamps().offsetForTimestamp(timestampMs))
-          .isEqualTo(firstAtOrAfter(timestampMs));
+      assertThat(Logs.offsetForTimestamp(log, timestampMs)).isEqualTo(firstAtOrAfter(timestampMs));
     }
 
     private OptionalLong firstAtOrAfter(long timeMs) {

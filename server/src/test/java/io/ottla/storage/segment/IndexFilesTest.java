@@ -208,9 +208,7 @@ class IndexFilesTest {
             LongStream.range(Math.max(0, target - 40), timestamps.size())
                 .filter(offset -> timestamps.get((int) offset) >= target)
                 .findFirst();
-        assertThat(log.timestamps().offsetForTimestamp(target))
-            .as("seed %d", seed)
-            .isEqualTo(expected);
+        assertThat(Logs.offsetForTimestamp(log, target)).as("seed %d", seed).isEqualTo(expected);
       }
     }
   }

@@ -69,7 +69,7 @@ class RebuiltIndexTest {
     BY_TIMESTAMP {
       @Override
       void read(PartitionLog log, long offset) throws IOException {
-        assertThat(log.timestamps().offsetForTimestamp(offset)).hasValue(offset);
+        assertThat(Logs.offsetForTimestamp(log, offset)).hasValue(offset);
       }
     };
 
