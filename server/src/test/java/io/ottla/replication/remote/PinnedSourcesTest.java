@@ -109,7 +109,9 @@ class PinnedSourcesTest {
     assertThat(sources.read(activeLease.id(), 0, 0, 5)).isPresent();
     nowNanos.addAndGet(idleTimeout.toNanos());
     Awaitility.await().until(() -> closeCount.get() == 2);
-    assertThat(sources.read(activeLease.id(), 0, 0, 5)).isEmpty();
-    assertThat(sources.read(idleLease.id(), 0, 0, 5)).isEmpty();
+    assertThatThrownBy(() -> sources.read(activeLease.id(), 0, 0, 5))
+        .hasMessage("the rebuild source was released");
+    assertThatThrownBy(() -> sources.read(idleLease.id(), 0, 0, 5))
+        .hasMessage("the rebuild source was released");
   }
 }
