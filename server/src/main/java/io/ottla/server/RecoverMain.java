@@ -133,7 +133,7 @@ public final class RecoverMain implements Callable<Integer> {
         recovery.report().forEach(System.out::println);
         return 0;
       }
-      return switch (runRecovery(recovery, mode)) {
+      return switch (ServiceResult.of(() -> runRecovery(recovery, mode))) {
         case ServiceResult.Ok<List<String>>(List<String> lines) -> {
           lines.forEach(System.out::println);
           yield 0;
@@ -145,8 +145,8 @@ public final class RecoverMain implements Callable<Integer> {
     }
   }
 
-  private ServiceResult<List<String>> runRecovery(
-      OfflineRecovery recovery, RecoveryMode selectedMode) throws IOException {
+  private List<String> runRecovery(OfflineRecovery recovery, RecoveryMode selectedMode)
+      throws IOException {
     UncleanRecoveryOptions options = selectedMode.uncleanRecovery;
     if (options != null) {
       OptionalInt source =

@@ -6,6 +6,7 @@ import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
 import io.ottla.security.audit.AuditLog;
@@ -129,7 +130,11 @@ final class SecuritySetup implements AutoCloseable {
         .orElse(Map.of())
         .forEach(
             (name, text) ->
-                filters.put(name, Filter.compileForGrant(text).toOptional().orElseThrow()));
+                filters.put(
+                    name,
+                    ServiceResult.of(() -> Filter.compileForGrant(text))
+                        .toOptional()
+                        .orElseThrow()));
     return filters;
   }
 

@@ -1,6 +1,5 @@
 package io.ottla.server;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -196,7 +195,7 @@ class ReplayEqualityTest {
   }
 
   private RestorePoint backUp() {
-    return value(cluster.backup().backUpNow(false));
+    return cluster.backup().backUpNow(false);
   }
 
   private JsonNode post(String path, String json) throws Exception {

@@ -11,8 +11,7 @@ import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.restore.RestoreTime;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
@@ -62,33 +61,31 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
     this.outcome = outcome;
   }
 
-  abstract ServiceResult<RestorePointSummary> run(
+  abstract RestorePointSummary run(
       ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress)
       throws IOException;
 
   @Override
   public final Integer call() throws IOException {
-    Optional<ServiceError> invalid = RestoreTime.check(Optional.ofNullable(time), Instant.now());
-    if (invalid.isPresent()) {
-      throw CommandFailure.usage(invalid.get().detail());
+    try {
+      RestoreTime.check(Optional.ofNullable(time), Instant.now());
+    } catch (ServiceException e) {
+      throw CommandFailure.usage(e.error().detail());
     }
     var step = new AtomicReference<>(new Step("reading the backup"));
-    ServiceResult<RestorePointSummary> result;
+    RestorePointSummary point;
     try (ObjectStore store = source.open();
         var _ = ProgressReporter.start(console(), step::get)) {
-      result =
+      point =
           run(
               store,
               Optional.ofNullable(cluster),
               Optional.ofNullable(time),
               (phase, done, total) -> step.set(new Step(phase, done, total)));
+    } catch (ServiceException e) {
+      throw CommandFailure.failed(e.error().detail());
     }
-    switch (result) {
-      case ServiceResult.Ok<RestorePointSummary>(var point) ->
-          console().printLine(json ? toJson(point) : toText(point));
-      case ServiceResult.Rejected<RestorePointSummary>(var error) ->
-          throw CommandFailure.failed(error.detail());
-    }
+    console().printLine(json ? toJson(point) : toText(point));
     return ExitCode.OK;
   }
 
@@ -133,7 +130,7 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
     }
 
     @Override
-    ServiceResult<RestorePointSummary> run(
+    RestorePointSummary run(
         ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress)
         throws IOException {
       if (!Files.isDirectory(tempDirectory)) {
@@ -180,7 +177,7 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
     }
 
     @Override
-    ServiceResult<RestorePointSummary> run(
+    RestorePointSummary run(
         ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress) {
       try (ObjectStore target = destination.open()) {
         return BackupCopier.copy(store, target, name, at, progress, _ -> {});

@@ -2,6 +2,7 @@ package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -90,10 +91,10 @@ public record AuthorizationContext(Permissions permissions, Action action) {
   }
 
   /** Returns a {@code FORBIDDEN} error if the action is denied on all resources of the cluster. */
-  public Optional<ServiceError> checkCluster(String cluster) {
-    return allowsCluster(cluster)
-        ? Optional.empty()
-        : Optional.of(forbidden("in cluster " + cluster));
+  public void checkCluster(String cluster) {
+    if (!allowsCluster(cluster)) {
+      throw forbidden("in cluster " + cluster).exception();
+    }
   }
 
   /**
@@ -101,15 +102,15 @@ public record AuthorizationContext(Permissions permissions, Action action) {
    * barrier if the owner of an implicit group is needed but not cached, and returns {@code
    * NOT_READY} if that fails.
    */
-  public Optional<ServiceError> checkGroup(ServingCluster cluster, String group) {
+  public void checkGroup(ServingCluster cluster, String group) {
     if (Group.isImplicit(group)
         && !allowsGroup(cluster, group)
         && !cluster.canResolve(view -> standaloneConsumer(view, group).isPresent())) {
-      return Optional.of(cluster.staleViewError());
+      throw cluster.staleViewError().exception();
     }
-    return allowsGroup(cluster, group)
-        ? Optional.empty()
-        : Optional.of(forbidden("in group " + ServiceError.abbreviate(group)).inField("group"));
+    if (!allowsGroup(cluster, group)) {
+      throw forbidden("in group " + ServiceError.abbreviate(group)).inField("group").exception();
+    }
   }
 
   /**
@@ -117,10 +118,11 @@ public record AuthorizationContext(Permissions permissions, Action action) {
    *
    * @param group the consumer group, or empty if the request specifies none
    */
-  public Optional<ServiceError> checkTopic(String cluster, String topic, Optional<String> group) {
+  public void checkTopic(String cluster, String topic, Optional<String> group) {
     Optional<String> groupName = group.flatMap(AuthorizationContext::explicitGroup);
     if (permissions.allows(action, Optional.of(cluster), Optional.of(topic), groupName)) {
-      return Optional.empty();
+
+      return;
     }
     String resource =
         "topic "
@@ -128,24 +130,28 @@ public record AuthorizationContext(Permissions permissions, Action action) {
             + " of cluster "
             + cluster
             + groupName.map(name -> " in group " + ServiceError.abbreviate(name)).orElse("");
-    return Optional.of(forbidden(resource).inField("topic"));
+    throw forbidden(resource).inField("topic").exception();
   }
 
   /** Returns a {@code FORBIDDEN} error if the action is denied on the topic in every cluster. */
-  Optional<ServiceError> checkTopicInAnyCluster(String topic) {
-    return permissions.allows(action, Optional.empty(), Optional.of(topic), Optional.empty())
-        ? Optional.empty()
-        : Optional.of(forbidden("topic " + ServiceError.abbreviate(topic)).inField("topic"));
+  void checkTopicInAnyCluster(String topic) {
+    if (!permissions.allows(action, Optional.empty(), Optional.of(topic), Optional.empty())) {
+      throw forbidden("topic " + ServiceError.abbreviate(topic)).inField("topic").exception();
+    }
   }
 
   /**
    * Returns a {@code FORBIDDEN} error for the first topic on which the action is denied in the
    * group.
    */
-  public Optional<ServiceError> checkTopics(String cluster, List<String> topics, String group) {
-    return topics.stream()
-        .flatMap(topic -> checkTopic(cluster, topic, Optional.of(group)).stream())
-        .findFirst();
+  public void checkTopics(String cluster, List<String> topics, String group) {
+    ServiceResult.throwIfPresent(
+        topics.stream()
+            .flatMap(
+                topic ->
+                    ServiceResult.errorOf(() -> checkTopic(cluster, topic, Optional.of(group)))
+                        .stream())
+            .findFirst());
   }
 
   private static Optional<String> explicitGroup(String group) {

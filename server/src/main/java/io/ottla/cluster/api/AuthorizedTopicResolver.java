@@ -1,6 +1,5 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Names;
@@ -15,42 +14,46 @@ import java.util.function.Predicate;
 public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationContext authorization)
     implements TopicResolver {
   @Override
-  public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
-    Optional<ServiceError> forbidden = cluster.flatMap(authorization::checkCluster);
-    return forbidden.isPresent()
-        ? ServiceResult.rejected(forbidden.get())
-        : delegate
-            .cluster(cluster.or(this::defaultCluster))
-            .then(found -> okUnless(found, authorization.checkCluster(found.name())));
+  public ServingCluster cluster(Optional<String> cluster) {
+    Optional<ServiceError> forbidden =
+        cluster.flatMap(arg0 -> ServiceResult.errorOf(() -> authorization.checkCluster(arg0)));
+    if (forbidden.isPresent()) {
+      throw forbidden.get().exception();
+    }
+    ServingCluster found = delegate.cluster(cluster.or(this::defaultCluster));
+    return okUnless(found, ServiceResult.errorOf(() -> authorization.checkCluster(found.name())));
   }
 
   @Override
-  public ServiceResult<TopicRef> topic(Optional<String> cluster, String topic) {
-    Optional<ServiceError> forbidden =
+  public TopicRef topic(Optional<String> cluster, String topic) {
+    ServiceResult.throwIfPresent(
         cluster
             .or(this::onlyCluster)
-            .flatMap(name -> authorization.checkTopic(name, topic, Optional.empty()));
-    if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
-    }
+            .flatMap(
+                name ->
+                    ServiceResult.errorOf(
+                        () -> authorization.checkTopic(name, topic, Optional.empty()))));
     return cluster.isPresent() || (authorization.isUnlimited() && !Names.isInternal(topic))
         ? delegate.topic(cluster, topic)
         : topicAmong(_ -> true, topic);
   }
 
   @Override
-  public ServiceResult<TopicRef> topicAmong(Predicate<String> clusterFilter, String topic) {
-    Optional<ServiceError> forbidden = authorization.checkTopicInAnyCluster(topic);
-    return forbidden.isPresent()
-        ? ServiceResult.rejected(forbidden.get())
-        : delegate.topicAmong(
-            clusterFilter.and(name -> authorization.allowsTopic(name, topic)), topic);
+  public TopicRef topicAmong(Predicate<String> clusterFilter, String topic) {
+    Optional<ServiceError> forbidden =
+        ServiceResult.errorOf(() -> authorization.checkTopicInAnyCluster(topic));
+    if (forbidden.isPresent()) {
+      throw forbidden.get().exception();
+    }
+    return delegate.topicAmong(
+        clusterFilter.and(name -> authorization.allowsTopic(name, topic)), topic);
   }
 
-  private static <T> ServiceResult<T> okUnless(T value, Optional<ServiceError> error) {
+  private static <T> T okUnless(T value, Optional<ServiceError> error) {
     return error
         .<ServiceResult<T>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(value));
+        .orElseGet(() -> ServiceResult.ok(value))
+        .orThrow();
   }
 
   /** Returns the first of the clusters that a restricted principal may access. */
@@ -89,8 +92,8 @@ public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationConte
   }
 
   @Override
-  public ServiceResult<Done> confirmClusters(Optional<String> name) {
-    return delegate.confirmClusters(name);
+  public void confirmClusters(Optional<String> name) {
+    delegate.confirmClusters(name);
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.ottla.content.schema.SchemaSource;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
@@ -48,23 +49,29 @@ public final class CompiledSchemas {
    * Returns a schema of the registry in its parsed form. Fails with {@code INVALID_SCHEMA} only if
    * this build rejects a schema that another one has accepted.
    */
-  public static ServiceResult<ParsedSchema> get(SchemaRegistry registry, RegisteredSchema schema) {
-    return keyOf(registry, schema).then(CompiledSchemas::get);
+  public static ParsedSchema get(SchemaRegistry registry, RegisteredSchema schema) {
+    return get(keyOf(registry, schema));
   }
 
-  private static ServiceResult<ParsedSchema> get(CacheKey key) {
+  private static ParsedSchema get(CacheKey key) {
     var pending = new CompletableFuture<ServiceResult<ParsedSchema>>();
     var cached = CACHE.asMap().putIfAbsent(key, pending);
     if (cached == null) {
       MISS_COUNT.incrementAndGet();
       // Parses on this thread and outside the cache's lock. Concurrent callers wait for the result.
-      return pending.completeAsync(() -> parse(key.source()), Runnable::run).join();
+      return pending
+          .completeAsync(() -> ServiceResult.of(() -> parse(key.source())), Runnable::run)
+          .join()
+          .orThrow();
     }
-    return cached.join();
+    return cached.join().orThrow();
   }
 
   static boolean isCached(SchemaRegistry registry, RegisteredSchema schema) {
-    return keyOf(registry, schema).toOptional().filter(CACHE.asMap()::containsKey).isPresent();
+    return ServiceResult.of(() -> keyOf(registry, schema))
+        .toOptional()
+        .filter(CACHE.asMap()::containsKey)
+        .isPresent();
   }
 
   /** Returns how often {@link #get} has parsed a schema, for tests. */
@@ -74,12 +81,14 @@ public final class CompiledSchemas {
 
   /** Removes a schema from the cache, for tests. */
   static void evict(SchemaRegistry registry, RegisteredSchema schema) {
-    keyOf(registry, schema).toOptional().ifPresent(CACHE.synchronous()::invalidate);
+    ServiceResult.of(() -> keyOf(registry, schema))
+        .toOptional()
+        .ifPresent(CACHE.synchronous()::invalidate);
   }
 
-  private static ServiceResult<CacheKey> keyOf(SchemaRegistry registry, RegisteredSchema schema) {
-    return sourceOf(registry, schema.definition())
-        .map(source -> new CacheKey(schema.fingerprint(), source));
+  private static CacheKey keyOf(SchemaRegistry registry, RegisteredSchema schema) {
+    SchemaSource source = sourceOf(registry, schema.definition());
+    return new CacheKey(schema.fingerprint(), source);
   }
 
   /** The weight of a parsed schema includes its source. */
@@ -91,35 +100,32 @@ public final class CompiledSchemas {
   }
 
   /** Parses a schema without caching it. Fails with {@code INVALID_SCHEMA}. */
-  public static ServiceResult<ParsedSchema> parse(
-      SchemaRegistry registry, SchemaDefinition definition) {
-    return sourceOf(registry, definition).then(CompiledSchemas::parse);
+  public static ParsedSchema parse(SchemaRegistry registry, SchemaDefinition definition) {
+    return parse(sourceOf(registry, definition));
   }
 
-  private static ServiceResult<ParsedSchema> parse(SchemaSource source) {
+  private static ParsedSchema parse(SchemaSource source) {
     // One request can parse thousands of schemas.
     FilterThrottle.yieldIfVirtual();
     try {
-      return ServiceResult.ok(ParsedSchema.parse(source));
+      return ParsedSchema.parse(source);
     } catch (InvalidSchemaException e) {
       return rejected(e);
     }
   }
 
-  private static ServiceResult<SchemaSource> sourceOf(
-      SchemaRegistry registry, SchemaDefinition definition) {
+  private static SchemaSource sourceOf(SchemaRegistry registry, SchemaDefinition definition) {
     try {
       Map<String, String> texts = new LinkedHashMap<>();
       collectReferences(registry, definition, new HashMap<>(), texts);
-      return ServiceResult.ok(
-          new SchemaSource(SchemaFormat.valueOf(definition.type()), definition.text(), texts));
+      return new SchemaSource(SchemaFormat.valueOf(definition.type()), definition.text(), texts);
     } catch (InvalidSchemaException e) {
       return rejected(e);
     }
   }
 
-  private static <T> ServiceResult<T> rejected(InvalidSchemaException e) {
-    return ServiceResult.rejected(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
+  private static <T> T rejected(InvalidSchemaException e) {
+    throw new ServiceException(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
   }
 
   /**

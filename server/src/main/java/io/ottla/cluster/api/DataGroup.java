@@ -3,7 +3,6 @@ package io.ottla.cluster.api;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.dispatch.JobDispatcher;
 import io.ottla.cluster.dispatch.WorkerLender;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -66,14 +65,14 @@ public interface DataGroup {
    *
    * @return the result, or a retriable error that names the cause. Times out after a few seconds
    */
-  <T> ServiceResult<T> queryLeader(LeaderQuery<T> query);
+  <T> T queryLeader(LeaderQuery<T> query);
 
   /** Returns the error for a query to a group that has no known leader. */
-  static <T> ServiceResult<T> noLeader(int number) {
-    return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.NO_LEADER, "data group " + number + " currently has no reachable leader")
-            .retrySoon());
+  static <T> T noLeader(int number) {
+    throw ServiceError.of(
+            ErrorCode.NO_LEADER, "data group " + number + " currently has no reachable leader")
+        .retrySoon()
+        .exception();
   }
 
   /**
@@ -98,26 +97,21 @@ public interface DataGroup {
    * Fetches the consumer groups that this data group coordinates, in pages. Each group is
    * consistent in itself.
    */
-  default ServiceResult<List<Group>> consumerGroups() {
+  default List<Group> consumerGroups() {
     List<Group> groups = new ArrayList<>();
     Optional<String> nextName = Optional.of("");
     while (nextName.isPresent()) {
-      switch (queryLeader(new LeaderQuery.ConsumerGroups(nextName.get()))) {
-        case ServiceResult.Ok<GroupTable.Page>(var page) -> {
-          groups.addAll(page.table().groups());
-          nextName = page.nextName();
-        }
-        case ServiceResult.Rejected<GroupTable.Page>(var error) -> {
-          return ServiceResult.rejected(error);
-        }
-      }
+      GroupTable.Page page = queryLeader(new LeaderQuery.ConsumerGroups(nextName.get()));
+      groups.addAll(page.table().groups());
+      nextName = page.nextName();
     }
-    return ServiceResult.ok(groups);
+    return groups;
   }
 
   /** Fetches one consumer group that this data group coordinates, if it exists. */
-  default ServiceResult<Optional<Group>> consumerGroup(String name) {
-    return queryLeader(new LeaderQuery.FindConsumerGroup(name)).map(table -> table.group(name));
+  default Optional<Group> consumerGroup(String name) {
+    GroupTable table = queryLeader(new LeaderQuery.FindConsumerGroup(name));
+    return table.group(name);
   }
 
   /** Returns the accumulator that batches concurrent appends into proposals for the leader. */
@@ -137,16 +131,16 @@ public interface DataGroup {
    *
    * @return the result of the last entry, or an error if the leader could not be queried
    */
-  default ServiceResult<CommandResult> trim(PartitionId id, long targetOffset) {
+  default CommandResult trim(PartitionId id, long targetOffset) {
     while (true) {
-      var plan = queryLeader(new LeaderQuery.PlanTrim(id, targetOffset));
+      var plan = ServiceResult.of(() -> queryLeader(new LeaderQuery.PlanTrim(id, targetOffset)));
       if (plan instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-        return ServiceResult.rejected(error);
+        throw error.exception();
       }
       var step = plan.toOptional().orElseThrow();
       CommandResult result = accumulator().submitAndAwait(List.of(step));
       if (!result.equals(CommandResult.DONE) || step.newStartOffset() == targetOffset) {
-        return ServiceResult.ok(result);
+        return result;
       }
     }
   }
@@ -157,7 +151,9 @@ public interface DataGroup {
    * so it does not prevent the trim.
    */
   default void replicateScanProgress(QueueKey partitionKey, ScanProgress progress) {
-    var _ = execute(List.of(new DataCommand.OfQueue(partitionKey, progress.toCommand())));
+    var _ =
+        ServiceResult.ofVoid(
+            () -> execute(List.of(new DataCommand.OfQueue(partitionKey, progress.toCommand()))));
   }
 
   /**
@@ -165,13 +161,12 @@ public interface DataGroup {
    *
    * @return a {@code NO_LEADER} error with the cause if they are not known to have been applied
    */
-  default ServiceResult<Done> execute(List<? extends DataCommand> commands) {
+  default void execute(List<? extends DataCommand> commands) {
     CommandResult result = accumulator().submitAndAwait(commands);
-    return result.equals(CommandResult.DONE)
-        ? ServiceResult.ok(Done.DONE)
-        : ServiceResult.rejected(
-            commandFailed(
-                ErrorCode.NO_LEADER, "data group " + number() + " is unavailable", result));
+    if (!result.equals(CommandResult.DONE)) {
+      throw commandFailed(ErrorCode.NO_LEADER, "data group " + number() + " is unavailable", result)
+          .exception();
+    }
   }
 
   /** Submits a transaction command and waits up to 30 seconds for its result. */

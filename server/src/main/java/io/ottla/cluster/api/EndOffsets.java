@@ -1,6 +1,5 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.segment.LeaderEpochCache.EpochEndOffset;
 import java.util.ArrayList;
@@ -16,14 +15,13 @@ public final class EndOffsets {
    *
    * @return {@code NO_LEADER} if a partition is unavailable
    */
-  public static ServiceResult<List<Long>> of(ServingCluster cluster, Topic topic) {
-    return withEpochs(cluster, topic)
-        .map(ends -> ends.stream().map(EpochEndOffset::endOffset).toList());
+  public static List<Long> of(ServingCluster cluster, Topic topic) {
+    List<EpochEndOffset> ends = withEpochs(cluster, topic);
+    return ends.stream().map(EpochEndOffset::endOffset).toList();
   }
 
   /** Like {@link #of}, with a leader epoch that none of those appends exceeds. */
-  public static ServiceResult<List<EpochEndOffset>> withEpochs(
-      ServingCluster cluster, Topic topic) {
+  public static List<EpochEndOffset> withEpochs(ServingCluster cluster, Topic topic) {
     long startNanos = System.nanoTime();
     List<EpochEndOffset> endOffsets = new ArrayList<>();
     for (int group : cluster.view().topic(topic.id()).orElse(topic).groupOfPartition()) {
@@ -38,6 +36,6 @@ public final class EndOffsets {
       }
       endOffsets.add(end.get());
     }
-    return ServiceResult.ok(endOffsets);
+    return endOffsets;
   }
 }

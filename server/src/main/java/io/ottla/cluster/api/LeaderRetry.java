@@ -3,7 +3,7 @@ package io.ottla.cluster.api;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.partition.PartitionId;
 import java.time.Duration;
 import java.util.List;
@@ -35,14 +35,27 @@ public final class LeaderRetry {
    * Runs the request, retrying for up to {@link ServingCluster#leaderTimeout} while it fails with
    * {@code NO_LEADER}.
    *
-   * @return the result of the last attempt
+   * @throws ServiceException the rejection of the last attempt
    */
-  public static <T> ServiceResult<T> call(
-      ServingCluster cluster, Supplier<ServiceResult<T>> request) {
-    ServiceResult<T> result = request.get();
-    return isLeaderUnavailable(result)
-        ? retry(cluster, request, LeaderRetry::isLeaderUnavailable, System.nanoTime())
-        : result;
+  public static <T> T call(ServingCluster cluster, Supplier<T> request) {
+    try {
+      return request.get();
+    } catch (ServiceException e) {
+      if (!isLeaderUnavailable(e.error())) {
+        throw e;
+      }
+    }
+    return retry(cluster, request, LeaderRetry::isLeaderUnavailable, System.nanoTime());
+  }
+
+  /** Like {@link #call}, for a request without a result. */
+  public static void run(ServingCluster cluster, Runnable request) {
+    call(
+        cluster,
+        () -> {
+          request.run();
+          return true;
+        });
   }
 
   /**
@@ -52,32 +65,42 @@ public final class LeaderRetry {
    *
    * @param request the request, which must be safe to retry after any of its steps
    * @param mayRetry evaluated after each such error; returns false to stop retrying
-   * @return the result of the last attempt
+   * @throws ServiceException the rejection of the last attempt
    */
-  public static <T> ServiceResult<T> callAcrossCoordinators(
-      ServingCluster cluster, Supplier<ServiceResult<T>> request, BooleanSupplier mayRetry) {
+  public static <T> T callAcrossCoordinators(
+      ServingCluster cluster, Supplier<T> request, BooleanSupplier mayRetry) {
     long startNanos = System.nanoTime();
-    Predicate<ServiceResult<T>> shouldRetry =
-        last ->
-            (isLeaderUnavailable(last) || isLocalError(last, ErrorCode.COORDINATOR_CHANGED))
+    Predicate<ServiceError> shouldRetry =
+        error ->
+            (isLeaderUnavailable(error) || isLocalError(error, ErrorCode.COORDINATOR_CHANGED))
                 && mayRetry.getAsBoolean();
-    ServiceResult<T> result = request.get();
-    return shouldRetry.test(result) && hasTimeLeft(cluster, startNanos)
-        ? retry(cluster, request, shouldRetry, startNanos)
-        : result;
+    try {
+      return request.get();
+    } catch (ServiceException e) {
+      if (!shouldRetry.test(e.error()) || !hasTimeLeft(cluster, startNanos)) {
+        throw e;
+      }
+    }
+    return retry(cluster, request, shouldRetry, startNanos);
   }
 
-  private static <T> ServiceResult<T> retry(
+  private static <T> T retry(
       ServingCluster cluster,
-      Supplier<ServiceResult<T>> request,
-      Predicate<ServiceResult<T>> shouldRetry,
+      Supplier<T> request,
+      Predicate<ServiceError> shouldRetry,
       long startNanos) {
     try (Waiter waiter = registerWaiter(cluster)) {
-      ServiceResult<T> result = request.get();
-      while (shouldRetry.test(result) && hasTimeLeft(cluster, startNanos) && backOff(waiter)) {
-        result = request.get();
+      while (true) {
+        try {
+          return request.get();
+        } catch (ServiceException e) {
+          if (!shouldRetry.test(e.error())
+              || !hasTimeLeft(cluster, startNanos)
+              || !backOff(waiter)) {
+            throw e;
+          }
+        }
       }
-      return result;
     }
   }
 
@@ -102,14 +125,12 @@ public final class LeaderRetry {
   }
 
   /** A failed call counts too, because its target may have been a leader that has just stopped. */
-  private static boolean isLeaderUnavailable(ServiceResult<?> result) {
-    return isLocalError(result, ErrorCode.NO_LEADER)
-        || isLocalError(result, ErrorCode.NODE_CALL_FAILED);
+  private static boolean isLeaderUnavailable(ServiceError error) {
+    return isLocalError(error, ErrorCode.NO_LEADER)
+        || isLocalError(error, ErrorCode.NODE_CALL_FAILED);
   }
 
-  private static boolean isLocalError(ServiceResult<?> result, ErrorCode code) {
-    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
-        && error.code() == code
-        && !error.requiresForwarding();
+  private static boolean isLocalError(ServiceError error, ErrorCode code) {
+    return error.code() == code && !error.requiresForwarding();
   }
 }

@@ -1,6 +1,7 @@
 package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.rpc.RpcDispatcher.RpcHandler;
 import io.ottla.replication.rpc.RpcRequest;
@@ -20,9 +21,8 @@ public interface PeerQueries {
             Class<Q> type, RpcHandler<Q, R> handler) {}
 
         @Override
-        public <R extends Record, Q extends Record & NodeQuery<R>> ServiceResult<R> call(
-            int node, Q query) {
-          return ServiceResult.rejected(ErrorCode.NODE_NOT_FOUND, "there are no other nodes");
+        public <R extends Record, Q extends Record & NodeQuery<R>> R call(int node, Q query) {
+          throw new ServiceException(ErrorCode.NODE_NOT_FOUND, "there are no other nodes");
         }
 
         @Override
@@ -54,11 +54,11 @@ public interface PeerQueries {
    * Queries one node and blocks for the response. Fails with {@code NODE_CALL_FAILED} and the cause
    * if the node rejects the query, or does not respond within a few seconds.
    */
-  <R extends Record, Q extends Record & NodeQuery<R>> ServiceResult<R> call(int node, Q query);
+  <R extends Record, Q extends Record & NodeQuery<R>> R call(int node, Q query);
 
   /** Like {@link #call}, for callers that can proceed without a response. */
   default <R extends Record, Q extends Record & NodeQuery<R>> Optional<R> query(int node, Q query) {
-    return call(node, query).toOptional();
+    return ServiceResult.of(() -> call(node, query)).toOptional();
   }
 
   /**

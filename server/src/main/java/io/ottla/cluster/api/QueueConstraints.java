@@ -2,6 +2,7 @@ package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.RequiredRetention;
 import io.ottla.state.metadata.ClusterView;
@@ -14,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeSet;
 
 /**
@@ -35,9 +35,9 @@ public final class QueueConstraints {
    * queues consume. The metadata state machine enforces the same rule; this check serves callers
    * that need the answer before they submit a command.
    */
-  public static Optional<ServiceError> checkCompaction(
-      ClusterView view, String topic, TopicConfig config) {
-    return view.compactionConflict(topic, config).map(QueueConstraints::toError);
+  public static void checkCompaction(ClusterView view, String topic, TopicConfig config) {
+    ServiceResult.throwIfPresent(
+        view.compactionConflict(topic, config).map(QueueConstraints::toError));
   }
 
   /**
@@ -63,20 +63,20 @@ public final class QueueConstraints {
    *
    * @param ageMs how much of the retention has already passed for the event
    */
-  public static Optional<ServiceError> checkDelay(Topic topic, long ageMs, long delayMs) {
+  public static void checkDelay(Topic topic, long ageMs, long delayMs) {
     if (retainsLongerThan(topic.config(), ageMs + delayMs)) {
-      return Optional.empty();
+
+      return;
     }
-    return Optional.of(
-        ServiceError.of(
-            ErrorCode.DELAY_EXCEEDS_RETENTION,
-            ("the event is due in %s, but topic %s may delete it in %s: use a shorter delay,"
-                    + " or raise the topic's retention_hours to at least %d")
-                .formatted(
-                    format(delayMs),
-                    topic.name(),
-                    format(Math.max(0, topic.config().retentionMs() - ageMs)),
-                    hoursAbove(ageMs + delayMs))));
+    throw new ServiceException(
+        ErrorCode.DELAY_EXCEEDS_RETENTION,
+        ("the event is due in %s, but topic %s may delete it in %s: use a shorter delay,"
+                + " or raise the topic's retention_hours to at least %d")
+            .formatted(
+                format(delayMs),
+                topic.name(),
+                format(Math.max(0, topic.config().retentionMs() - ageMs)),
+                hoursAbove(ageMs + delayMs)));
   }
 
   /**
@@ -87,20 +87,21 @@ public final class QueueConstraints {
    * @return {@code DELAY_EXCEEDS_RETENTION} if such an event would be deleted, or {@code NO_LEADER}
    *     if that cannot be determined and the topic has queues
    */
-  public static Optional<ServiceError> checkRetention(
-      ServingCluster cluster, Topic topic, TopicConfig config) {
+  public static void checkRetention(ServingCluster cluster, Topic topic, TopicConfig config) {
     boolean reducesTime = timeLimitMs(config) < timeLimitMs(topic.config());
     boolean reducesSize = sizeLimitBytes(config) < sizeLimitBytes(topic.config());
     if (!reducesTime && !reducesSize) {
-      return Optional.empty();
+
+      return;
     }
     var query = new LeaderQuery.ScheduledRetention(topic.id(), cluster.clock().now());
     RequiredRetention required = RequiredRetention.NONE;
     for (int group : new TreeSet<>(topic.groupOfPartition())) {
-      ServiceResult<RequiredRetention> ofGroup = cluster.dataGroup(group).queryLeader(query);
+      ServiceResult<RequiredRetention> ofGroup =
+          ServiceResult.of(() -> cluster.dataGroup(group).queryLeader(query));
       if (ofGroup instanceof ServiceResult.Rejected<?>(ServiceError error)
           && !cluster.view().queuesOf(topic.name()).isEmpty()) {
-        return Optional.of(error);
+        throw error.exception();
       }
       required = required.max(ofGroup.toOptional().orElse(RequiredRetention.NONE));
     }
@@ -108,17 +109,16 @@ public final class QueueConstraints {
       String conflict =
           "is due %s after it was stored, but would be deleted after %s"
               .formatted(format(required.ageMs()), format(config.retentionMs()));
-      return Optional.of(
-          retentionTooLow(topic, conflict, "retention_hours", hoursAbove(required.ageMs())));
+      throw retentionTooLow(topic, conflict, "retention_hours", hoursAbove(required.ageMs()))
+          .exception();
     }
     if (reducesSize && config.retentionBytes() <= required.newerBytes()) {
       String conflict =
           "is not due yet, but is outside the newest %d bytes of its partition"
               .formatted(config.retentionBytes());
-      return Optional.of(
-          retentionTooLow(topic, conflict, "retention_bytes", required.newerBytes() + 1));
+      throw retentionTooLow(topic, conflict, "retention_bytes", required.newerBytes() + 1)
+          .exception();
     }
-    return Optional.empty();
   }
 
   /**
@@ -127,26 +127,27 @@ public final class QueueConstraints {
    * within the size limit. If a limit is lowered and the topic has queues, blocks to query the
    * leaders.
    */
-  public static ServiceResult<Map<Integer, Long>> expiringOffsets(
+  public static Map<Integer, Long> expiringOffsets(
       ServingCluster cluster, Topic topic, TopicConfig config) {
     long maxAgeMs = ifLowered(timeLimitMs(topic.config()), timeLimitMs(config));
     long maxBytes = ifLowered(sizeLimitBytes(topic.config()), sizeLimitBytes(config));
     if (Math.min(maxAgeMs, maxBytes) == Long.MAX_VALUE
         || cluster.view().queuesOf(topic.name()).isEmpty()) {
-      return ServiceResult.ok(Map.of());
+      return Map.of();
     }
     Map<Integer, Long> offsets = new HashMap<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
       var query = new LeaderQuery.ListSegments(new PartitionId(topic.id(), partition));
-      switch (cluster.dataGroup(topic, partition).queryLeader(query)) {
+      DataGroup group = cluster.dataGroup(topic, partition);
+      switch (ServiceResult.of(() -> group.queryLeader(query))) {
         case ServiceResult.Ok<List<SegmentSummary>>(var segments) ->
             offsets.put(partition, firstRetainedOffset(cluster, segments, maxAgeMs, maxBytes));
         case ServiceResult.Rejected<List<SegmentSummary>>(var error) -> {
-          return ServiceResult.rejected(error);
+          throw error.exception();
         }
       }
     }
-    return ServiceResult.ok(offsets);
+    return offsets;
   }
 
   private static long ifLowered(long oldLimit, long newLimit) {

@@ -33,15 +33,14 @@ public final class SchemaLookup {
    * Blocks until a value of the given size may be converted, and returns the parsed schema. The
    * caller must not retain it, and must release the throttle.
    */
-  public ServiceResult<ParsedSchema> acquire(
-      SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
+  public ParsedSchema acquire(SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
     if (find(schema) == null) {
       throttle.release();
       load(registry, schema);
     }
     throttle.beforeConverting(valueBytes);
     ServiceResult<ParsedSchema> parsed = find(schema);
-    return parsed != null ? parsed : load(registry, schema);
+    return (parsed != null ? parsed : load(registry, schema)).orThrow();
   }
 
   /** Returns the total weight of the schemas that were not in the shared cache. */
@@ -60,7 +59,8 @@ public final class SchemaLookup {
       used.clear();
     }
     boolean wasCached = CompiledSchemas.isCached(registry, schema);
-    ServiceResult<ParsedSchema> parsed = CompiledSchemas.get(registry, schema);
+    ServiceResult<ParsedSchema> parsed =
+        ServiceResult.of(() -> CompiledSchemas.get(registry, schema));
     if (!wasCached) {
       parsedBytes += parsed.toOptional().map(ParsedSchema::weightBytes).orElse(0);
     }

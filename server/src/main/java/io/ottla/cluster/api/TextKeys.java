@@ -1,8 +1,6 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 
@@ -22,16 +20,17 @@ public final class TextKeys {
   }
 
   /** Rejects a field with {@linkplain #isPlain plain} text if the topic encodes its keys. */
-  public static ServiceResult<Done> validate(ClusterView view, Topic topic, String field) {
+  public static void validate(ClusterView view, Topic topic, String field) {
     if (!topic.config().schemaValidation().validatesKeys(view.schemas(), topic.name())) {
-      return ServiceResult.ok(Done.DONE);
+
+      return;
     }
-    return ServiceResult.rejected(
-        ServiceError.invalid(
+    throw ServiceError.invalid(
             field,
             "topic "
                 + topic.name()
                 + " encodes its keys with a schema, so a text key would not match:"
-                + " give the stored bytes in Base64, as a read with raw=true returns them"));
+                + " give the stored bytes in Base64, as a read with raw=true returns them")
+        .exception();
   }
 }

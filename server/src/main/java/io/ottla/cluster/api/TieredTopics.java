@@ -35,10 +35,10 @@ public final class TieredTopics {
    * segments, which may not fit on the disks. Blocks on read barriers. The compactor recalls
    * segments that this check misses, because they are offloaded concurrently or have no leader.
    */
-  public static Optional<ServiceError> checkCompaction(
-      ServingCluster cluster, Topic topic, TopicConfig config) {
+  public static void checkCompaction(ServingCluster cluster, Topic topic, TopicConfig config) {
     if (!config.compacted() || topic.config().compacted()) {
-      return Optional.empty();
+
+      return;
     }
     long startNanos = System.nanoTime();
     for (int partition = 0; partition < topic.partitions(); partition++) {
@@ -52,10 +52,10 @@ public final class TieredTopics {
             ("topic %s cannot be compacted, because some of its events are offloaded to the bucket:"
                     + " delete them first, or copy the events to a compacted topic")
                 .formatted(topic.name());
-        return Optional.of(
-            ServiceError.of(ErrorCode.TOPIC_COMPACTED, detail).inField("cleanup_policy"));
+        throw ServiceError.of(ErrorCode.TOPIC_COMPACTED, detail)
+            .inField("cleanup_policy")
+            .exception();
       }
     }
-    return Optional.empty();
   }
 }

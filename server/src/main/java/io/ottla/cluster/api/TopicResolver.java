@@ -1,7 +1,6 @@
 package io.ottla.cluster.api;
 
 import io.ottla.platform.concurrent.IdleTracker;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
@@ -23,18 +22,18 @@ public interface TopicResolver {
    * CLUSTER_NOT_FOUND}, {@code CLUSTER_REQUIRED} (which lists the {@code candidates}) or {@code
    * CLUSTER_DAMAGED}.
    */
-  ServiceResult<ServingCluster> cluster(Optional<String> cluster);
+  ServingCluster cluster(Optional<String> cluster);
 
   /**
    * Looks up a topic in the named cluster or, if no name is given, in the one that its name means.
    * Fails with {@code TOPIC_NOT_FOUND} only if the topic definitely does not exist.
    */
-  ServiceResult<TopicRef> topic(Optional<String> cluster, String topic);
+  TopicRef topic(Optional<String> cluster, String topic);
 
   /**
    * Like {@link #topic} without a cluster name, but searches only the clusters whose names match.
    */
-  ServiceResult<TopicRef> topicAmong(Predicate<String> clusterFilter, String topic);
+  TopicRef topicAmong(Predicate<String> clusterFilter, String topic);
 
   /**
    * Returns the cluster that issued a consumer or producer id, or empty if it does not exist. The
@@ -66,9 +65,7 @@ public interface TopicResolver {
    * @param name the cluster to check, or empty to check all
    * @return {@code NOT_READY} with the cause if this could not be confirmed within a few seconds
    */
-  default ServiceResult<Done> confirmClusters(Optional<String> name) {
-    return ServiceResult.ok(Done.DONE);
-  }
+  default void confirmClusters(Optional<String> name) {}
 
   /** Returns the interface for querying the other nodes of the deployment. */
   default PeerQueries peerQueries() {
@@ -85,15 +82,13 @@ public interface TopicResolver {
    *
    * @param group the consumer group, or empty for a standalone consumer
    */
-  default ServiceResult<TopicRef> topicForGroup(
-      Optional<String> cluster, String topic, Optional<String> group) {
-    return topic(cluster, topic)
-        .then(
-            found ->
-                authorization()
-                    .checkTopic(found.cluster().name(), topic, group)
-                    .<ServiceResult<TopicRef>>map(ServiceResult::rejected)
-                    .orElseGet(() -> ServiceResult.ok(found)));
+  default TopicRef topicForGroup(Optional<String> cluster, String topic, Optional<String> group) {
+    TopicRef found = topic(cluster, topic);
+    return ServiceResult.errorOf(
+            () -> authorization().checkTopic(found.cluster().name(), topic, group))
+        .<ServiceResult<TopicRef>>map(ServiceResult::rejected)
+        .orElseGet(() -> ServiceResult.ok(found))
+        .orThrow();
   }
 
   /** Returns whether the cluster is still being served and has not been deleted. */

@@ -6,6 +6,7 @@ import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.bucket.ObjectStore;
@@ -42,35 +43,37 @@ public final class BackupNames {
    * Returns an error if the bucket is known to have a live backup of a cluster with this name, or
    * if it is a directory that may not be mounted.
    */
-  public static Optional<ServiceError> checkUnused(ObjectStore bucket, String name) {
+  public static void checkUnused(ObjectStore bucket, String name) {
     String detail =
         "bucket %s has a backup of cluster %s: ".formatted(bucket.location(), name)
             + "restore it with 'ottla restore %1$s', delete it with 'ottla backup delete %1$s'"
                 .formatted(name)
             + ", or use another name or bucket";
-    return checkNoLiveBackup(
+    checkNoLiveBackup(
         bucket, name, ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail).inField("name"));
   }
 
   /** Like {@link #checkUnused}, for a restore that would begin or resume a backup. */
-  public static Optional<ServiceError> checkRestorable(ObjectStore bucket, String name) {
+  public static void checkRestorable(ObjectStore bucket, String name) {
     String detail =
         ("bucket %s has the backup of a running or lost cluster %s, and this restore would add a"
                 + " second one of that name: set bucket to another location, delete that backup,"
                 + " or use \"drill\" or \"into\"")
             .formatted(bucket.location(), name);
-    return checkNoLiveBackup(bucket, name, ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail));
+    checkNoLiveBackup(bucket, name, ServiceError.of(ErrorCode.CLUSTER_EXISTS, detail));
   }
 
-  private static Optional<ServiceError> checkNoLiveBackup(
-      ObjectStore bucket, String name, ServiceError error) {
+  private static void checkNoLiveBackup(ObjectStore bucket, String name, ServiceError error) {
     try {
       boolean exists =
           start(() -> hasBackup(bucket, name::equals, RestorePoint::isLive), TIMEOUT).join();
-      return exists ? Optional.of(error) : Optional.empty();
+      if (exists) {
+        throw error.exception();
+      }
+
     } catch (CompletionException e) {
       LOG.debug("the bucket is unavailable", e);
-      return checkInitialized(e);
+      checkInitialized(e);
     }
   }
 
@@ -79,19 +82,17 @@ public final class BackupNames {
    * Its clients may still run, and an empty cluster that was created for them would accept their
    * writes and prevent the restore.
    */
-  public static Optional<ServiceError> checkNothingToRestore(Bucket bucket) {
+  public static void checkNothingToRestore(Bucket bucket) {
     String obstacle;
     try {
       if (!start(() -> hasClusterToRestore(bucket), DEFAULT_CLUSTER_TIMEOUT).join()) {
-        return Optional.empty();
+
+        return;
       }
       obstacle = "bucket " + bucket.location() + HAS_BACKUP;
     } catch (CompletionException e) {
       LOG.debug("the bucket is unavailable", e);
-      Optional<ServiceError> uninitialized = checkInitialized(e);
-      if (uninitialized.isPresent()) {
-        return uninitialized;
-      }
+      checkInitialized(e);
       obstacle =
           e.getCause() instanceof UnsupportedArchiveException unsupported
               ? String.valueOf(unsupported.getMessage())
@@ -101,7 +102,7 @@ public final class BackupNames {
         "this server has no cluster, but "
             + obstacle
             + ", or start anew with 'ottla cluster create'";
-    return Optional.of(ServiceError.of(ErrorCode.NOT_READY, detail));
+    throw new ServiceException(ErrorCode.NOT_READY, detail);
   }
 
   /** Returns whether {@link #checkNothingToRestore} failed because it did find a backup. */
@@ -109,13 +110,11 @@ public final class BackupNames {
     return error.detail().contains(HAS_BACKUP);
   }
 
-  private static Optional<ServiceError> checkInitialized(CompletionException failure) {
-    return failure.getCause() instanceof UninitializedBucketException uninitialized
-        ? Optional.of(
-            ServiceError.of(
-                ErrorCode.NOT_READY,
-                "no cluster can be created, because " + uninitialized.getMessage()))
-        : Optional.empty();
+  private static void checkInitialized(CompletionException failure) {
+    if (failure.getCause() instanceof UninitializedBucketException uninitialized) {
+      throw new ServiceException(
+          ErrorCode.NOT_READY, "no cluster can be created, because " + uninitialized.getMessage());
+    }
   }
 
   private static boolean hasClusterToRestore(Bucket bucket)

@@ -43,7 +43,7 @@ record Participants(BackupHost host, BackupParticipant local) {
   <R extends Record, Q extends Record & BackupRequest<R>> R call(int node, Q request)
       throws IOException {
     if (node != LOCAL) {
-      ServiceResult<R> result = host.peers().call(node, request);
+      ServiceResult<R> result = ServiceResult.of(() -> host.peers().call(node, request));
       return switch (result) {
         case ServiceResult.Ok<R>(R response) -> response;
         case ServiceResult.Rejected<R>(ServiceError error) ->

@@ -6,7 +6,6 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.dispatch.WorkerLender;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import java.util.Optional;
@@ -80,16 +79,16 @@ public final class RemoteDataGroup {
   }
 
   /** Runs a query on the remote leader. See {@link DataGroup#queryLeader}. */
-  public <T> ServiceResult<T> queryLeader(LeaderQuery<T> query) {
+  public <T> T queryLeader(LeaderQuery<T> query) {
     RemotePartitionReader remoteReader = currentReader().orElse(null);
     if (remoteReader == null) {
       return DataGroup.noLeader(group.number());
     }
     try {
       remoteReader.ensurePolling();
-      return ServiceResult.ok(remoteReader.query(query));
+      return remoteReader.query(query);
     } catch (LeaderCallException e) {
-      return ServiceResult.rejected(e.error());
+      throw e.error().exception();
     }
   }
 

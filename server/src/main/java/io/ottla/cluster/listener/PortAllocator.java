@@ -2,6 +2,7 @@ package io.ottla.cluster.listener;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -58,32 +59,35 @@ public record PortAllocator(
    *
    * @param firstPort the first port, {@link KafkaPorts#NONE} or {@link KafkaPorts#ANY}
    */
-  public Optional<ServiceError> validate(int firstPort) {
+  public void validate(int firstPort) {
     if (firstPort == KafkaPorts.NONE || firstPort == KafkaPorts.ANY) {
-      return Optional.empty();
+
+      return;
     }
     int maxFirstPort = KafkaPorts.MAX_PORT - brokerCount + 1;
     if (firstPort < 0 || firstPort > maxFirstPort) {
-      return Optional.of(
-          ServiceError.invalid(
+      throw ServiceError.invalid(
               "kafka_port",
               "kafka_port must be 1 to %d (brokers use consecutive ports), 0 for any"
                       .formatted(maxFirstPort)
-                  + " free ports, or null for none"));
+                  + " free ports, or null for none")
+          .exception();
     }
     Optional<String> other = findConflictingCluster(firstPort);
     if (other.isPresent()) {
-      return inUse(
-          "ports %d to %d overlap the ports of cluster %s"
-              .formatted(firstPort, firstPort + brokerCount - 1, other.get()));
+      ServiceResult.throwIfPresent(
+          inUse(
+              "ports %d to %d overlap the ports of cluster %s"
+                  .formatted(firstPort, firstPort + brokerCount - 1, other.get())));
+      return;
     }
     for (int broker : localBrokers) {
       int port = firstPort + broker - 1;
       if (!currentPorts.contains(port) && !isFree(port)) {
-        return inUse("port " + port + " is in use by another program");
+        ServiceResult.throwIfPresent(inUse("port " + port + " is in use by another program"));
+        return;
       }
     }
-    return Optional.empty();
   }
 
   private static Optional<ServiceError> inUse(String detail) {

@@ -143,6 +143,7 @@ final class ErasureTracker {
   }
 
   private boolean submit(MetadataCommand command) {
-    return cluster.submit(command, SUBMIT_TIMEOUT) instanceof ServiceResult.Ok<?>;
+    return ServiceResult.of(() -> cluster.submit(command, SUBMIT_TIMEOUT))
+        instanceof ServiceResult.Ok<?>;
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.security.authorization.Owner;
@@ -75,13 +76,19 @@ public final class ProducerExpiry {
     if (cluster.isViewCurrent()
         && cluster.isController()
         && !cluster.view().producers().isEmpty()) {
-      fetchLastUsedMs().map(this::findIdleProducers).toOptional().ifPresent(this::expire);
+      ServiceResult.of(() -> fetchLastUsedMs())
+          .map(this::findIdleProducers)
+          .toOptional()
+          .ifPresent(arg0 -> ServiceResult.ofVoid(() -> expire(arg0)));
     }
     for (DataGroup group : cluster.dataGroups()) {
       if (cluster.isViewCurrent()) {
         group
             .localLeader()
-            .ifPresent(leader -> propagate(group, leader.producersLastUsedMs().keySet()));
+            .ifPresent(
+                leader ->
+                    ServiceResult.ofVoid(
+                        () -> propagate(group, leader.producersLastUsedMs().keySet())));
       }
       for (StateKind kind : ExpireIdleProducers.KINDS) {
         expireUnregistered(group, kind, cluster.clock(), UNREGISTERED_IDLE_TIMEOUT);
@@ -96,15 +103,15 @@ public final class ProducerExpiry {
    * @return the number of registered producers that expired, or a retriable error if a group is
    *     unavailable, in which case some producers may have expired
    */
-  public ServiceResult<Integer> expireOwnedBy(Owner owner, Duration minIdle) {
+  public Integer expireOwnedBy(Owner owner, Duration minIdle) {
     long idleBeforeMs = clock.millis() - minIdle.toMillis() + 1;
-    return fetchLastUsedMs()
-        .then(lastUsedMs -> expireIdle(owner, idleBeforeMs, lastUsedMs))
-        .mapError(error -> error.withContext("not all producers were deleted").retrySoon());
+    return ServiceResult.of(() -> fetchLastUsedMs())
+        .then(lastUsedMs -> ServiceResult.of(() -> expireIdle(owner, idleBeforeMs, lastUsedMs)))
+        .mapError(error -> error.withContext("not all producers were deleted").retrySoon())
+        .orThrow();
   }
 
-  private ServiceResult<Integer> expireIdle(
-      Owner owner, long idleBeforeMs, Map<Long, Long> lastUsedMs) {
+  private Integer expireIdle(Owner owner, long idleBeforeMs, Map<Long, Long> lastUsedMs) {
     List<Long> ids =
         cluster.view().producers().stream()
             .filter(producer -> producer.owner().equals(owner))
@@ -114,7 +121,7 @@ public final class ProducerExpiry {
                         < idleBeforeMs)
             .map(Producer::id)
             .toList();
-    ServiceResult<Done> result = expire(ids);
+    ServiceResult<Done> result = ServiceResult.ofVoid(() -> expire(ids));
     List<DataCommand> expireUnregistered =
         ExpireIdleProducers.KINDS.stream()
             .<DataCommand>map(
@@ -123,31 +130,33 @@ public final class ProducerExpiry {
     for (DataGroup group : cluster.dataGroups()) {
       result =
           result
-              .then(_ -> propagate(group, lastUsedMs.keySet()))
-              .then(_ -> group.execute(expireUnregistered));
+              .then(_ -> ServiceResult.ofVoid(() -> propagate(group, lastUsedMs.keySet())))
+              .then(_ -> ServiceResult.ofVoid(() -> group.execute(expireUnregistered)));
     }
-    return result.map(_ -> ids.size());
+    result.orThrow();
+    return ids.size();
   }
 
   /** Returns the time of each producer's last append. Fails if a group is unavailable. */
-  ServiceResult<Map<Long, Long>> fetchLastUsedMs() {
+  Map<Long, Long> fetchLastUsedMs() {
     Map<Long, Long> lastUsedMs = new HashMap<>();
     List<? extends DataGroup> groups = cluster.dataGroups();
     for (DataGroup group : groups) {
       ServiceResult<Map<Long, Long>> response =
-          group.queryLeader(new LeaderQuery.ProducersLastUsed());
+          ServiceResult.of(() -> group.queryLeader(new LeaderQuery.ProducersLastUsed()));
       if (!(response instanceof ServiceResult.Ok<Map<Long, Long>>(var ofGroup))) {
-        return response;
+        return response.orThrow();
       }
       ofGroup.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max));
     }
     if (!cluster.awaitCurrentView()) {
-      return ServiceResult.rejected(cluster.staleViewError());
+      throw cluster.staleViewError().exception();
     }
     // If a group was split in the meantime, its response may cover only some of its partitions.
-    return cluster.dataGroups().size() == groups.size()
-        ? ServiceResult.ok(lastUsedMs)
-        : ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is being split");
+    if (cluster.dataGroups().size() != groups.size()) {
+      throw new ServiceException(ErrorCode.NOT_READY, "the cluster is being split");
+    }
+    return lastUsedMs;
   }
 
   /**
@@ -188,31 +197,32 @@ public final class ProducerExpiry {
   }
 
   /** Removes producers from the metadata. Stops at the first failure. */
-  ServiceResult<Done> expire(List<Long> ids) {
+  void expire(List<Long> ids) {
     for (List<Long> chunk : chunks(ids.stream())) {
-      if (cluster.submit(new MetadataCommand.ExpireProducers(chunk), SUBMIT_TIMEOUT)
+      if (ServiceResult.of(
+              () -> cluster.submit(new MetadataCommand.ExpireProducers(chunk), SUBMIT_TIMEOUT))
           instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-        return ServiceResult.rejected(error);
+        throw error.exception();
       }
       LOG.info("producers expired: cluster={} producers={}", cluster.name(), chunk.size());
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   /**
    * Removes those of the given producers that have expired in the metadata from a data group. Stops
    * at the first failure.
    */
-  ServiceResult<Done> propagate(DataGroup group, Set<Long> ids) {
+  void propagate(DataGroup group, Set<Long> ids) {
     ClusterView view = cluster.view();
     LongPredicate isExpired = id -> view.wasEverRegistered(id) && view.producer(id).isEmpty();
     for (List<Long> chunk : chunks(ids.stream().filter(isExpired::test))) {
       var command = new DataCommand.ExpireProducers(withAdjacentExpired(chunk, isExpired));
-      if (group.execute(List.of(command)) instanceof ServiceResult.Rejected<Done> failure) {
-        return failure;
+      if (ServiceResult.ofVoid(() -> group.execute(List.of(command)))
+          instanceof ServiceResult.Rejected<Done> failure) {
+        failure.orThrow();
+        return;
       }
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   private static List<List<Long>> chunks(Stream<Long> ids) {

@@ -2,6 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Owner;
@@ -190,7 +191,9 @@ public final class ProducerStateEviction {
       Optional<LeaderReplica> leader = group.localLeader();
       if (leader.isPresent() && !httpOwnersAtLimit(leader.get()).isEmpty()) {
         // The controller may have expired producers that this group still has state for.
-        var _ = expiry.propagate(group, leader.get().producersLastUsedMs().keySet());
+        var _ =
+            ServiceResult.ofVoid(
+                () -> expiry.propagate(group, leader.get().producersLastUsedMs().keySet()));
         for (String ownerId : httpOwnersAtLimit(leader.get())) {
           if (!canEvictUnregistered(leader.get(), ownerId)) {
             expireLongestIdle(ownerId, leader.get().producersLastUsedMs()::containsKey);
@@ -221,7 +224,8 @@ public final class ProducerStateEviction {
 
   /** A registered producer expires in the whole cluster, so its appends in all groups count. */
   private void expireLongestIdle(String ownerId, LongPredicate isCandidate) {
-    Map<Long, Long> lastUsedMs = expiry.fetchLastUsedMs().toOptional().orElse(null);
+    Map<Long, Long> lastUsedMs =
+        ServiceResult.of(() -> expiry.fetchLastUsedMs()).toOptional().orElse(null);
     if (lastUsedMs == null) {
       return;
     }
@@ -235,13 +239,15 @@ public final class ProducerStateEviction {
     OptionalLong latestMs = latestToEvict(candidates.stream().mapToLong(usedMs), RETRY_WINDOW);
     if (latestMs.isPresent()) {
       var _ =
-          expiry.expire(
-              candidates.stream()
-                  .filter(producer -> usedMs.applyAsLong(producer) <= latestMs.getAsLong())
-                  .map(Producer::id)
-                  .toList());
+          ServiceResult.ofVoid(
+              () ->
+                  expiry.expire(
+                      candidates.stream()
+                          .filter(producer -> usedMs.applyAsLong(producer) <= latestMs.getAsLong())
+                          .map(Producer::id)
+                          .toList()));
       for (DataGroup group : cluster.dataGroups()) {
-        var _ = expiry.propagate(group, lastUsedMs.keySet());
+        var _ = ServiceResult.ofVoid(() -> expiry.propagate(group, lastUsedMs.keySet()));
       }
     }
   }

@@ -135,7 +135,7 @@ public final class Reconciler implements AutoCloseable {
 
   /** Returns whether each partition of the topic exists on the leader of its group. */
   public boolean isServed(Topic topic) {
-    return fetchConfigs(topic)
+    return ServiceResult.of(() -> fetchConfigs(topic))
         .toOptional()
         .filter(actual -> IntStream.range(0, topic.partitions()).allMatch(actual::containsKey))
         .isPresent();
@@ -144,7 +144,7 @@ public final class Reconciler implements AutoCloseable {
   /** Like {@link #isServed}, but also requires each partition to have the topic's configuration. */
   public boolean isConfigured(Topic topic) {
     PartitionConfig desired = PartitionConfig.of(topic.config());
-    return fetchConfigs(topic)
+    return ServiceResult.of(() -> fetchConfigs(topic))
         .toOptional()
         .filter(
             actual ->
@@ -159,29 +159,35 @@ public final class Reconciler implements AutoCloseable {
    * dropped.
    */
   public boolean isDropped(Topic topic) {
-    return fetchConfigs(topic).toOptional().filter(Map::isEmpty).isPresent();
+    return ServiceResult.of(() -> fetchConfigs(topic))
+        .toOptional()
+        .filter(Map::isEmpty)
+        .isPresent();
   }
 
   /** Returns why the leaders do not reflect a change of the topic yet. Blocks to query them. */
   public String describeDelay(Topic topic) {
-    return fetchConfigs(topic) instanceof ServiceResult.Rejected<?>(var error)
+    return ServiceResult.of(() -> fetchConfigs(topic))
+            instanceof ServiceResult.Rejected<?>(var error)
         ? error.detail()
         : "a leader has not applied the change in time";
   }
 
   /** Fetches the topic's partition configurations from the leaders. Fails if any is unavailable. */
-  private ServiceResult<Map<Integer, PartitionConfig>> fetchConfigs(Topic topic) {
+  private Map<Integer, PartitionConfig> fetchConfigs(Topic topic) {
     Map<Integer, PartitionConfig> actual = new HashMap<>();
     for (int number :
         new HashSet<>(cluster.view().topic(topic.id()).orElse(topic).groupOfPartition())) {
       var response =
-          cluster.dataGroup(number).queryLeader(new LeaderQuery.TopicConfigs(topic.id()));
+          ServiceResult.of(
+              () ->
+                  cluster.dataGroup(number).queryLeader(new LeaderQuery.TopicConfigs(topic.id())));
       if (!(response instanceof ServiceResult.Ok<Map<Integer, PartitionConfig>>(var configs))) {
-        return response;
+        return response.orThrow();
       }
       actual.putAll(configs);
     }
-    return ServiceResult.ok(actual);
+    return actual;
   }
 
   private boolean runOnce() throws InterruptedException {
@@ -230,7 +236,10 @@ public final class Reconciler implements AutoCloseable {
     Optional<Topic> restoring = cluster.view().restoringTopics().stream().findAny();
     if (restoring.isPresent() && cluster.isController() && !cluster.hasLocalRestore()) {
       var result =
-          cluster.submit(new MetadataCommand.AbandonRestore(restoring.get().id()), SUBMIT_TIMEOUT);
+          ServiceResult.of(
+              () ->
+                  cluster.submit(
+                      new MetadataCommand.AbandonRestore(restoring.get().id()), SUBMIT_TIMEOUT));
       LOG.info("restore abandoned: cluster={} outcome={}", cluster.name(), result);
       schedulePass(PASS_INTERVAL);
     }

@@ -1,7 +1,5 @@
 package io.ottla.cluster.membership;
 
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
 import java.util.UUID;
 
 /** Stops or starts a local broker at the request of another node. Thread-safe. */
@@ -15,5 +13,5 @@ public interface BrokerControl {
   }
 
   /** Performs the action on a broker. Fails with {@code BROKER_FAILED}. */
-  ServiceResult<Done> startOrStop(UUID clusterId, int broker, BrokerAction action);
+  void startOrStop(UUID clusterId, int broker, BrokerAction action);
 }

@@ -231,7 +231,7 @@ final class DeploymentViewCache {
   }
 
   private ViewResponse call(int node, ViewQuery query) throws IOException {
-    return switch (peers.call(node, query)) {
+    return switch (ServiceResult.of(() -> peers.call(node, query))) {
       case ServiceResult.Ok<ViewResponse>(var response) -> response;
       case ServiceResult.Rejected<ViewResponse>(var error) -> throw new IOException(error.detail());
     };

@@ -4,7 +4,6 @@ import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.rpc.RpcDispatcher.RpcHandler;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,16 +37,14 @@ final class NodeQueries implements PeerQueries {
   }
 
   @Override
-  public <R extends Record, Q extends Record & NodeQuery<R>> ServiceResult<R> call(
-      int node, Q query) {
+  public <R extends Record, Q extends Record & NodeQuery<R>> R call(int node, Q query) {
     try {
-      return ServiceResult.ok(rpc.callReadOnly(node, query, TIMEOUT));
+      return rpc.callReadOnly(node, query, TIMEOUT);
     } catch (IOException e) {
       LOG.debug("peer query failed: node={} query={}", node, query.getClass().getName(), e);
       String detail =
           "a request to node %s failed: %s".formatted(node, LeaderCallException.describe(e));
-      return ServiceResult.rejected(
-          ServiceError.of(ErrorCode.NODE_CALL_FAILED, detail).retrySoon());
+      throw ServiceError.of(ErrorCode.NODE_CALL_FAILED, detail).retrySoon().exception();
     }
   }
 

@@ -5,6 +5,7 @@ import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.partition.SegmentSource;
@@ -56,10 +57,10 @@ public final class RemoteBrokers {
               : Optional.empty());
     }
 
-    ServiceResult<Done> toResult() {
-      return failure.isPresent()
-          ? ServiceResult.rejected(ErrorCode.BROKER_FAILED, failure.get())
-          : ServiceResult.ok(Done.DONE);
+    void toResult() {
+      if (failure.isPresent()) {
+        throw new ServiceException(ErrorCode.BROKER_FAILED, failure.get());
+      }
     }
   }
 
@@ -101,7 +102,10 @@ public final class RemoteBrokers {
         ControlRequest.class,
         request ->
             ControlResponse.of(
-                control.startOrStop(request.clusterId(), request.broker(), request.action())));
+                ServiceResult.ofVoid(
+                    () ->
+                        control.startOrStop(
+                            request.clusterId(), request.broker(), request.action()))));
     rpc.register(
         LogInfoRequest.class,
         request -> logInfos.localLogInfos(request.clusterId(), request.topicId()));
@@ -145,12 +149,11 @@ public final class RemoteBrokers {
   }
 
   /** Stops or starts a broker on another node. Fails with {@code BROKER_FAILED}. */
-  public ServiceResult<Done> startOrStop(
-      int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
+  public void startOrStop(int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
     try {
-      return rpc.call(node, new ControlRequest(clusterId, broker, action)).toResult();
+      rpc.call(node, new ControlRequest(clusterId, broker, action)).toResult();
     } catch (IOException e) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BROKER_FAILED, "node " + node + " did not respond: " + e.getMessage());
     }
   }

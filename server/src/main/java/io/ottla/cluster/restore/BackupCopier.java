@@ -40,7 +40,7 @@ public final class BackupCopier {
    *
    * @param onDamaged receives the key of each damaged object, on several threads
    */
-  public static ServiceResult<RestorePointSummary> copy(
+  public static RestorePointSummary copy(
       ObjectStore from,
       ObjectStore to,
       Optional<String> cluster,
@@ -119,11 +119,13 @@ public final class BackupCopier {
   private static RestoreRejectedException incomplete(
       ClusterArchive copy, int damagedCount, RestoreProgress progress) {
     String lost =
-        SelectedBackup.use(
-                copy.store(),
-                Optional.of(copy.directory()),
-                Optional.empty(),
-                backup -> backup.findDamage(RestoreScope.ALL, progress).lost())
+        ServiceResult.of(
+                () ->
+                    SelectedBackup.use(
+                        copy.store(),
+                        Optional.of(copy.directory()),
+                        Optional.empty(),
+                        backup -> backup.findDamage(RestoreScope.ALL, progress).lost()))
             .toOptional()
             .filter(ranges -> !ranges.isEmpty())
             .map(ranges -> "It lacks " + EventRange.describe(ranges) + ". ")

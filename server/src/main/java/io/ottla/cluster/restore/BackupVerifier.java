@@ -6,7 +6,6 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.log.LogRepair;
@@ -33,7 +32,7 @@ public final class BackupVerifier {
    *
    * @param scratchDirectory needs space for one replica of the segments that are not offloaded
    */
-  public static ServiceResult<RestorePointSummary> verify(
+  public static RestorePointSummary verify(
       ObjectStore store,
       Optional<String> cluster,
       Optional<Instant> at,

@@ -1,6 +1,7 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -17,13 +18,14 @@ public final class RestoreTime {
    * Returns an error for a time in the future. It usually has the wrong zone offset, and would
    * select the newest restore point, including the change that the restore is meant to undo.
    */
-  public static Optional<ServiceError> check(Optional<Instant> at, Instant now) {
-    return at.filter(time -> time.isAfter(now.plus(MAX_CLOCK_SKEW)))
-        .map(
-            time ->
-                ServiceError.invalid(
-                    "at",
-                    "the time %s is in the future, as it is now %s: check its zone offset"
-                        .formatted(time, now.truncatedTo(ChronoUnit.SECONDS))));
+  public static void check(Optional<Instant> at, Instant now) {
+    ServiceResult.throwIfPresent(
+        at.filter(time -> time.isAfter(now.plus(MAX_CLOCK_SKEW)))
+            .map(
+                time ->
+                    ServiceError.invalid(
+                        "at",
+                        "the time %s is in the future, as it is now %s: check its zone offset"
+                            .formatted(time, now.truncatedTo(ChronoUnit.SECONDS)))));
   }
 }

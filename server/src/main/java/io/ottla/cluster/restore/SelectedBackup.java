@@ -15,7 +15,7 @@ import io.ottla.cluster.restore.SnapshotFiles.StoredSegment;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.CheckpointedLog;
 import io.ottla.state.metadata.BackupDamage.DamagedObject;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -70,16 +70,16 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
    * @param cluster a name or {@code <name>-<id>}; may be empty if the store has only one cluster
    * @param at selects the newest restore point that is not later
    */
-  public static <T> ServiceResult<T> use(
+  public static <T> T use(
       ObjectStore store, Optional<String> cluster, Optional<Instant> at, Operation<T> operation) {
     try {
       ClusterArchive archive = findArchive(new RetryingStore(store, () -> false), cluster);
       RestorePoint newest = newestOf(archive);
       long number = at.isPresent() ? findAt(archive, newest, at.get()) : newest.number();
       try (RestoreChain chain = RestoreChain.load(archive, originalOf(archive, number, newest))) {
-        return ServiceResult.ok(operation.run(new SelectedBackup(chain, newest, chain.objects())));
+        return operation.run(new SelectedBackup(chain, newest, chain.objects()));
       } catch (DamagedArchiveException e) {
-        return ServiceResult.rejected(
+        throw new ServiceException(
             ErrorCode.DAMAGED_BACKUP,
             e.getMessage()
                 + ": "
@@ -87,7 +87,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
                 + (ObjectKeys.isSegment(e.key()) ? RestoreRejectedException.ACCEPT_LOSS_HINT : ""));
       }
     } catch (IOException e) {
-      return ServiceResult.rejected(RestoreRejectedException.errorOf(e));
+      throw RestoreRejectedException.errorOf(e).exception();
     }
   }
 

@@ -5,9 +5,8 @@ import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.transport.RaftBrokerConfig;
@@ -356,15 +355,15 @@ public final class Broker {
   }
 
   /** Starts the broker at an operator's request. Fails with {@code BROKER_FAILED}. */
-  ServiceResult<Done> startManually() {
+  void startManually() {
     try {
       restart();
-      return ServiceResult.ok(Done.DONE);
+
     } catch (BrokerDirectoryException e) {
-      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, e.getMessage());
+      throw new ServiceException(ErrorCode.BROKER_FAILED, e.getMessage());
     } catch (IOException e) {
       String reason = failure().map(BrokerFailure::wireReason).orElse("its cluster is closed");
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BROKER_FAILED,
           "broker %d failed to start: %s; see the server log for details".formatted(id(), reason));
     }

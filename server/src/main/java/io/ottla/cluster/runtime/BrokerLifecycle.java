@@ -111,7 +111,7 @@ final class BrokerLifecycle implements Executor {
   }
 
   /** Stops or starts a broker. Fails with {@code BROKER_FAILED}. */
-  ServiceResult<Done> startOrStop(Broker broker, BrokerAction action) {
+  void startOrStop(Broker broker, BrokerAction action) {
     AtomicReference<ServiceResult<Done>> result =
         new AtomicReference<>(ServiceResult.ok(Done.DONE));
     runAndNotify(
@@ -122,12 +122,12 @@ final class BrokerLifecycle implements Executor {
             case START ->
                 result.set(
                     brokers.contains(broker)
-                        ? broker.startManually()
+                        ? ServiceResult.ofVoid(() -> broker.startManually())
                         : ServiceResult.rejected(
                             ErrorCode.BROKER_FAILED, "the broker is being reassigned"));
           }
         });
-    return result.get();
+    result.get().orThrow();
   }
 
   /** Schedules the cleanup of a failed broker. May be called from any thread. */

@@ -11,8 +11,6 @@ import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
@@ -279,7 +277,7 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   }
 
   /** Stops or starts a broker, on this node or another one. Fails with {@code BROKER_FAILED}. */
-  public abstract ServiceResult<Done> startOrStop(Broker broker, BrokerAction action);
+  public abstract void startOrStop(Broker broker, BrokerAction action);
 
   final boolean isInSyncLocally(Broker broker) {
     return broker.state() == BrokerState.RUNNING && laggingGroups(broker).isEmpty();

@@ -6,6 +6,7 @@ import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -83,13 +84,18 @@ public final class ClusterCreator {
   }
 
   /** Implements {@link Deployment#createCluster}. */
-  ServiceResult<Cluster> create(ClusterSpec spec) {
+  Cluster create(ClusterSpec spec) {
     Optional<ServiceError> error =
-        mode.validateBrokerCount(spec.brokers())
-            .or(() -> provisioner.checkNoBackup(spec, deployment.snapshot()));
-    return error.isPresent()
-        ? ServiceResult.rejected(error.get())
-        : deployment.underProvisioningLock(() -> submit(spec)).then(this::awaitReady);
+        ServiceResult.errorOf(() -> mode.validateBrokerCount(spec.brokers()))
+            .or(
+                () ->
+                    ServiceResult.errorOf(
+                        () -> provisioner.checkNoBackup(spec, deployment.snapshot())));
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return awaitReady(
+        deployment.underProvisioningLock(() -> ServiceResult.of(() -> submit(spec))).orThrow());
   }
 
   /**
@@ -100,14 +106,17 @@ public final class ClusterCreator {
    * @param requested the cluster that the request names, if any
    * @throws UncheckedIOException if a disk operation fails
    */
-  public ServiceResult<Done> ensureCluster(Optional<String> requested) {
+  public void ensureCluster(Optional<String> requested) {
     if (!wouldCreate(requested)) {
-      return awaitPending(requested);
+      awaitPending(requested);
+      return;
     }
     ServiceResult<Done> result =
-        checkNothingToRestore().then(_ -> createMain()).then(_ -> awaitPending(requested));
+        ServiceResult.ofVoid(() -> checkNothingToRestore())
+            .then(_ -> ServiceResult.ofVoid(() -> createMain()))
+            .then(_ -> ServiceResult.ofVoid(() -> awaitPending(requested)));
     deployment.find(MAIN).ifPresent(cluster -> cluster.locator().awaitPorts());
-    return result;
+    result.orThrow();
   }
 
   /**
@@ -142,7 +151,8 @@ public final class ClusterCreator {
   /** Returns whether another attempt should follow. A backup in the bucket ends the attempts. */
   private boolean attemptAtStartup() {
     if (!hasNoCluster()
-        || !(checkNothingToRestore().then(_ -> createMainOnController())
+        || !(ServiceResult.ofVoid(() -> checkNothingToRestore())
+                .then(_ -> ServiceResult.ofVoid(() -> createMainOnController()))
             instanceof ServiceResult.Rejected<?>(ServiceError error))) {
       startupFailure = Optional.empty();
       return false;
@@ -154,20 +164,20 @@ public final class ClusterCreator {
     return error.code().retriable() && !BackupNames.reportsBackup(error);
   }
 
-  private ServiceResult<Done> createMainOnController() {
+  private void createMainOnController() {
     long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
     while (hasNoCluster()) {
       if (deployment.nodes().map(nodes -> nodes.quorum().isController()).orElse(true)
           && deployment.featureLevel() != FeatureLevel.UNSET) {
-        return createMain();
+        createMain();
+        return;
       }
       if (System.nanoTime() - deadlineNanos > 0) {
-        return ServiceResult.rejected(
+        throw new ServiceException(
             ErrorCode.NOT_READY, "the controller has not created a cluster in time");
       }
       LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   /** Returns whether no cluster exists, not even one that is offline or not yet open here. */
@@ -181,29 +191,36 @@ public final class ClusterCreator {
     return requested.orElse(MAIN).equals(MAIN) && hasNoCluster();
   }
 
-  private ServiceResult<Done> checkNothingToRestore() {
-    return config
+  private void checkNothingToRestore() {
+    config
         .settings()
         .bucket()
-        .flatMap(settings -> BackupNames.checkNothingToRestore(settings.bucket()))
+        .flatMap(
+            settings ->
+                ServiceResult.errorOf(() -> BackupNames.checkNothingToRestore(settings.bucket())))
         .filter(_ -> hasNoCluster()) // The backup may be that of a concurrent request's cluster.
         .<ServiceResult<Done>>map(ServiceResult::rejected)
-        .orElse(ServiceResult.ok(Done.DONE));
+        .orElse(ServiceResult.ok(Done.DONE))
+        .orThrow();
   }
 
   /** Creates {@value #MAIN}, unless a concurrent request has created any cluster first. */
-  private ServiceResult<Done> createMain() {
+  private void createMain() {
     // A new controller may not have applied the creations of the previous one yet.
-    ServiceResult<Done> confirmed = registry.confirmClusters(Optional.empty());
+    ServiceResult<Done> confirmed =
+        ServiceResult.ofVoid(() -> registry.confirmClusters(Optional.empty()));
     Optional<ServiceResult<ClusterIdentity>> submitted =
         deployment.underProvisioningLock(
             () ->
                 hasNoCluster()
-                    ? Optional.of(confirmed.then(_ -> submit(mainSpec())))
+                    ? Optional.of(confirmed.then(_ -> ServiceResult.of(() -> submit(mainSpec()))))
                     : Optional.empty());
-    return submitted
-        .map(result -> result.then(this::awaitReady).map(_ -> Done.DONE))
-        .orElse(ServiceResult.ok(Done.DONE));
+    submitted
+        .map(
+            result ->
+                result.then(arg0 -> ServiceResult.of(() -> awaitReady(arg0))).map(_ -> Done.DONE))
+        .orElse(ServiceResult.ok(Done.DONE))
+        .orThrow();
   }
 
   private ClusterSpec mainSpec() {
@@ -245,29 +262,25 @@ public final class ClusterCreator {
   }
 
   /** Validates, places and registers a new cluster. Requires the provisioning lock. */
-  private ServiceResult<ClusterIdentity> submit(ClusterSpec spec) {
+  private ClusterIdentity submit(ClusterSpec spec) {
     if (deployment.isStopping()) {
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+      throw new ServiceException(ErrorCode.NOT_READY, "the server is stopping");
     }
     PortAllocator ports = mode.portAllocator(deployment.snapshot(), spec.name(), spec.brokers());
-    Optional<ServiceError> error =
-        checkConflicts(spec)
-            .or(() -> config.reserve().checkFreeSpace(config.disk(), config.dataDirectories()))
-            .or(() -> spec.kafkaPort().stream().boxed().findAny().flatMap(ports::validate));
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
-    }
-    return deployment
-        .restorer()
-        .checkNotRunning()
-        .then(_ -> place(spec))
-        .then(
-            nodes ->
-                register(
-                    provisioner.newIdentity(spec, nodes, precedenceOfCluster(spec.name())),
-                    nodes,
-                    spec.kafkaPort(),
-                    Optional.empty()));
+    checkConflicts(spec);
+    config.reserve().checkFreeSpace(config.disk(), config.dataDirectories());
+    ServiceResult.throwIfPresent(
+        spec.kafkaPort().stream()
+            .boxed()
+            .findAny()
+            .flatMap(arg1 -> ServiceResult.errorOf(() -> ports.validate(arg1))));
+    deployment.restorer().checkNotRunning();
+    List<Integer> nodes = place(spec);
+    return register(
+        provisioner.newIdentity(spec, nodes, precedenceOfCluster(spec.name())),
+        nodes,
+        spec.kafkaPort(),
+        Optional.empty());
   }
 
   /** Returns the precedence of a cluster that is created or restored now. */
@@ -284,31 +297,39 @@ public final class ClusterCreator {
     return Precedence.after(existing, name);
   }
 
-  private Optional<ServiceError> checkConflicts(ClusterSpec spec) {
+  private void checkConflicts(ClusterSpec spec) {
     ClusterList existing = deployment.snapshot();
     if (existing.find(spec.name()).isPresent()) {
-      return Optional.of(
-          ServiceError.of(ErrorCode.CLUSTER_EXISTS, "cluster " + spec.name() + " already exists")
-              .inField("name"));
+      throw ServiceError.of(ErrorCode.CLUSTER_EXISTS, "cluster " + spec.name() + " already exists")
+          .inField("name")
+          .exception();
     }
     Optional<ServiceError> error =
         existing
             .findOffline(spec.name())
             .map(ClusterList::offlineError)
-            .or(() -> existing.checkDirectoryUnused(spec.logDirectory()));
-    return error.isPresent() || mode.placesCells()
-        ? error
-        : provisioner.checkCapacity(spec, existing.clusters());
+            .or(
+                () ->
+                    ServiceResult.errorOf(
+                        () -> existing.checkDirectoryUnused(spec.logDirectory())));
+    if (error.isPresent() || mode.placesCells()) {
+      ServiceResult.throwIfPresent(error);
+    } else {
+      provisioner.checkCapacity(spec, existing.clusters());
+    }
   }
 
   /** Checks a new cluster for conflicts, and chooses its nodes. Requires the provisioning lock. */
-  ServiceResult<List<Integer>> place(ClusterSpec spec) {
+  List<Integer> place(ClusterSpec spec) {
     try {
-      Optional<ServiceError> error = checkConflicts(spec);
+      Optional<ServiceError> error = ServiceResult.errorOf(() -> checkConflicts(spec));
       if (error.isEmpty()) {
-        error = provisioner.validateDirectory(spec.logDirectory());
+        error = ServiceResult.errorOf(() -> provisioner.validateDirectory(spec.logDirectory()));
       }
-      return error.isPresent() ? ServiceResult.rejected(error.get()) : registry.place(spec);
+      if (error.isPresent()) {
+        throw error.get().exception();
+      }
+      return registry.place(spec);
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
     }
@@ -320,7 +341,7 @@ public final class ClusterCreator {
    *
    * @param restore see {@link ClusterRegistry#create}
    */
-  ServiceResult<ClusterIdentity> register(
+  ClusterIdentity register(
       ClusterIdentity identity,
       List<Integer> nodes,
       OptionalInt kafkaPort,
@@ -331,9 +352,11 @@ public final class ClusterCreator {
     pending.put(identity.clusterId(), creation);
     try {
       int portSetting = kafkaPort.orElseGet(() -> ports.defaultSetting(isDefault(identity)));
-      var result = registry.create(identity, nodes, portSetting, restore);
+      var result =
+          ServiceResult.ofVoid(() -> registry.create(identity, nodes, portSetting, restore));
       isSubmitted = result instanceof ServiceResult.Ok;
-      return result.map(_ -> identity);
+      result.orThrow();
+      return identity;
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create cluster " + identity.name(), e);
     } finally {
@@ -353,26 +376,26 @@ public final class ClusterCreator {
     return pending.containsKey(cluster.id());
   }
 
-  private ServiceResult<Done> awaitPending(Optional<String> requested) {
+  private void awaitPending(Optional<String> requested) {
     for (Creation creation : pending.values()) {
       ClusterIdentity identity = creation.identity();
       if (requested.map(identity.name()::equals).orElse(isDefault(identity))
           && creation.isSubmitted().join()) {
-        return awaitReady(identity).map(_ -> Done.DONE);
+        awaitReady(identity);
+        return;
       }
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   /** Waits until topics can be created in a cluster that has been registered. Holds no lock. */
-  ServiceResult<Cluster> awaitReady(ClusterIdentity identity) {
+  Cluster awaitReady(ClusterIdentity identity) {
     return awaitReady(identity.clusterId(), "cluster " + identity.name());
   }
 
   /**
    * Like {@link #awaitReady(ClusterIdentity)}, with the words that name the cluster in an error.
    */
-  ServiceResult<Cluster> awaitReady(UUID id, String subject) {
+  Cluster awaitReady(UUID id, String subject) {
     long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
     try {
       while (System.nanoTime() - deadlineNanos < 0) {
@@ -388,7 +411,7 @@ public final class ClusterCreator {
           LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         } else if (ClusterProvisioner.awaitReady(cluster.get(), POLL_INTERVAL)) {
           registry.reconcilePeers();
-          return ServiceResult.ok(cluster.get());
+          return cluster.get();
         }
       }
     } finally {
@@ -397,8 +420,8 @@ public final class ClusterCreator {
     return notReady(subject, "see GET /health/ready for the reason");
   }
 
-  private static ServiceResult<Cluster> notReady(String subject, String reason) {
-    return ServiceResult.rejected(
+  private static Cluster notReady(String subject, String reason) {
+    throw new ServiceException(
         ErrorCode.NOT_READY, "%s was created, but is not ready: %s".formatted(subject, reason));
   }
 }

@@ -9,7 +9,7 @@ import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.directory.space.Shortage;
 import io.ottla.cluster.dispatch.JobDispatcher;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;
@@ -132,17 +132,15 @@ public abstract class ClusterDataGroup implements DataGroup {
   /**
    * Runs a query on the local leader, after confirming its leadership if the query requires that.
    */
-  final <T> ServiceResult<T> queryLocally(LeaderQuery<T> query) {
+  final <T> T queryLocally(LeaderQuery<T> query) {
     LeaderReplica leader =
         !query.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
     try {
-      return leader == null
-          ? DataGroup.noLeader(number())
-          : ServiceResult.ok(query.execute(leader));
+      return leader == null ? DataGroup.noLeader(number()) : query.execute(leader);
     } catch (BucketUnavailableException e) {
-      return ServiceResult.rejected(TieredTopics.toError(e));
+      throw TieredTopics.toError(e).exception();
     } catch (IOException e) {
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the leader failed to read: " + e);
+      throw new ServiceException(ErrorCode.NOT_READY, "the leader failed to read: " + e);
     }
   }
 

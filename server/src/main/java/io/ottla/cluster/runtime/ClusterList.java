@@ -7,6 +7,7 @@ import io.ottla.cluster.listener.PortAllocator.ClusterPorts;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Precedence;
@@ -72,37 +73,37 @@ record ClusterList(
   }
 
   /** Returns an error if the log directory equals or overlaps that of an existing cluster. */
-  Optional<ServiceError> checkDirectoryUnused(String logDirectory) {
+  void checkDirectoryUnused(String logDirectory) {
     for (OfflineCluster other : offlineClusters) {
       if (LogDirectories.overlap(other.logDirectory(), logDirectory)) {
-        return Optional.of(
-            ServiceError.of(
-                    ErrorCode.LOG_DIRECTORY_IN_USE,
-                    "log_directory "
-                        + ServiceError.abbreviate(logDirectory)
-                        + " overlaps the directory of an offline cluster: "
-                        + other.reason())
-                .inField("log_directory"));
+        throw ServiceError.of(
+                ErrorCode.LOG_DIRECTORY_IN_USE,
+                "log_directory "
+                    + ServiceError.abbreviate(logDirectory)
+                    + " overlaps the directory of an offline cluster: "
+                    + other.reason())
+            .inField("log_directory")
+            .exception();
       }
     }
-    return checkNoOverlap(logDirectory, clusters.stream().map(Cluster::identity));
+    checkNoOverlap(logDirectory, clusters.stream().map(Cluster::identity));
   }
 
   /** Returns an error if the directory is, contains or is inside that of one of the clusters. */
-  static Optional<ServiceError> checkNoOverlap(
-      String logDirectory, Stream<ClusterIdentity> others) {
-    return others
-        .filter(other -> LogDirectories.overlap(other.logDirectory(), logDirectory))
-        .findFirst()
-        .map(
-            other ->
-                ServiceError.of(
-                        ErrorCode.LOG_DIRECTORY_IN_USE,
-                        "log_directory "
-                            + ServiceError.abbreviate(logDirectory)
-                            + " overlaps the directory of cluster "
-                            + other.name())
-                    .inField("log_directory"));
+  static void checkNoOverlap(String logDirectory, Stream<ClusterIdentity> others) {
+    ServiceResult.throwIfPresent(
+        others
+            .filter(other -> LogDirectories.overlap(other.logDirectory(), logDirectory))
+            .findFirst()
+            .map(
+                other ->
+                    ServiceError.of(
+                            ErrorCode.LOG_DIRECTORY_IN_USE,
+                            "log_directory "
+                                + ServiceError.abbreviate(logDirectory)
+                                + " overlaps the directory of cluster "
+                                + other.name())
+                        .inField("log_directory")));
   }
 
   static ServiceError offlineError(OfflineCluster cluster) {
@@ -117,37 +118,40 @@ record ClusterList(
         .inField("cluster");
   }
 
-  static <T> ServiceResult<T> notFound(String name) {
-    return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.CLUSTER_NOT_FOUND,
-                "cluster " + ServiceError.abbreviate(name) + " does not exist")
-            .inField("cluster"));
+  static <T> T notFound(String name) {
+    throw ServiceError.of(
+            ErrorCode.CLUSTER_NOT_FOUND,
+            "cluster " + ServiceError.abbreviate(name) + " does not exist")
+        .inField("cluster")
+        .exception();
   }
 
   /** Returns the cluster with this name or, if the name is empty, the default cluster. */
-  ServiceResult<Cluster> resolveCluster(Optional<String> name) {
+  Cluster resolveCluster(Optional<String> name) {
     if (name.isPresent()) {
-      return find(name.get()).map(ServiceResult::ok).orElseGet(() -> offlineOrNotFound(name.get()));
+      return find(name.get())
+          .map(ServiceResult::ok)
+          .orElseGet(() -> ServiceResult.of(() -> offlineOrNotFound(name.get())))
+          .orThrow();
     }
     for (Cluster cluster : clusters) {
       if (cluster.precedence().equals(Precedence.FIRST)) {
-        return ServiceResult.ok(cluster);
+        return cluster;
       }
     }
     if (!damaged().isEmpty()) {
-      return ServiceResult.rejected(offlineError(damaged().getFirst()));
+      throw offlineError(damaged().getFirst()).exception();
     }
     if (clusters.isEmpty()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.CLUSTER_NOT_FOUND,
           "no cluster exists yet: create one with POST /topic or POST /cluster");
     }
-    return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.CLUSTER_REQUIRED, "the default cluster was deleted: specify a cluster")
-            .inField("cluster")
-            .with(new ErrorDetail.Candidates(clusters.stream().map(Cluster::name).toList())));
+    throw ServiceError.of(
+            ErrorCode.CLUSTER_REQUIRED, "the default cluster was deleted: specify a cluster")
+        .inField("cluster")
+        .with(new ErrorDetail.Candidates(clusters.stream().map(Cluster::name).toList()))
+        .exception();
   }
 
   /** Returns the damaged clusters. A request without a cluster name may refer to one of them. */
@@ -164,56 +168,60 @@ record ClusterList(
         .findFirst();
   }
 
-  <T> ServiceResult<T> offlineOrNotFound(String name) {
+  <T> T offlineOrNotFound(String name) {
     return findOffline(name)
         .or(() -> findDamaged(name::equals))
         .map(cluster -> ServiceResult.<T>rejected(offlineError(cluster)))
-        .orElseGet(() -> notFound(name));
+        .orElseGet(() -> ServiceResult.of(() -> notFound(name)))
+        .orThrow();
   }
 
   /** Finds a topic in the given cluster or, if none is given, in the one that its name means. */
-  ServiceResult<ResolvedTopic> resolveTopic(Optional<String> cluster, String topic) {
-    return cluster.isPresent()
-        ? resolveCluster(cluster).then(resolved -> topicIn(resolved, topic, _ -> false))
-        : resolveTopicAmong(_ -> true, topic);
+  ResolvedTopic resolveTopic(Optional<String> cluster, String topic) {
+    if (cluster.isPresent()) {
+      Cluster resolved = resolveCluster(cluster);
+      return topicIn(resolved, topic, _ -> false);
+    }
+    return resolveTopicAmong(_ -> true, topic);
   }
 
   /** Finds a topic in the cluster that its name means, among those that a principal may use. */
-  ServiceResult<ResolvedTopic> resolveTopicAmong(Predicate<String> isUsable, String topic) {
+  ResolvedTopic resolveTopicAmong(Predicate<String> isUsable, String topic) {
     Optional<String> claimed = topicClaims.clusterOf(topic, isUsable);
     for (Cluster cluster : clusters) {
       if (claimed.isPresent()
           ? claimed.get().equals(cluster.name())
           : isUsable.test(cluster.name()) && cluster.precedence().isFirstAmong(isUsable)) {
         // The topic's own copy shows whether an entry has been lost, or has not arrived yet.
-        return topicIn(cluster, topic, isUsable)
-            .then(
-                found ->
-                    claimed.isPresent() || found.topic().precedence().isFirstAmong(isUsable)
-                        ? ServiceResult.ok(found)
-                        : topicNotFound(topic, "", isUsable));
+        ResolvedTopic found = topicIn(cluster, topic, isUsable);
+        return claimed.isPresent() || found.topic().precedence().isFirstAmong(isUsable)
+            ? found
+            : topicNotFound(topic, "", isUsable);
       }
     }
     // A 404 would prompt the client to create a damaged cluster's topic in another cluster.
     return findDamaged(name -> claimed.map(name::equals).orElseGet(() -> isUsable.test(name)))
         .map(damaged -> ServiceResult.<ResolvedTopic>rejected(offlineError(damaged)))
-        .orElseGet(() -> topicNotFound(topic, "", isUsable));
+        .orElseGet(() -> ServiceResult.of(() -> topicNotFound(topic, "", isUsable)))
+        .orThrow();
   }
 
-  private ServiceResult<ResolvedTopic> topicIn(
-      Cluster cluster, String name, Predicate<String> isSuggested) {
+  private ResolvedTopic topicIn(Cluster cluster, String name, Predicate<String> isSuggested) {
     if (!cluster.canResolve(view -> view.topic(name).isPresent())) {
-      return ServiceResult.rejected(cluster.staleViewError());
+      throw cluster.staleViewError().exception();
     }
     return cluster
         .view()
         .topic(name)
         .map(topic -> ServiceResult.ok(new ResolvedTopic(cluster, topic)))
-        .orElseGet(() -> topicNotFound(name, " in cluster " + cluster.name(), isSuggested));
+        .orElseGet(
+            () ->
+                ServiceResult.of(
+                    () -> topicNotFound(name, " in cluster " + cluster.name(), isSuggested)))
+        .orThrow();
   }
 
-  private <T> ServiceResult<T> topicNotFound(
-      String name, String place, Predicate<String> isSuggested) {
+  private <T> T topicNotFound(String name, String place, Predicate<String> isSuggested) {
     List<String> laterClusters =
         clusters.stream()
             .filter(cluster -> cluster.view().topic(name).isPresent())
@@ -227,7 +235,6 @@ record ClusterList(
                 ? ""
                 : ", or specify the cluster to use the one in "
                     + String.join(" or ", laterClusters));
-    return ServiceResult.rejected(
-        ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, detail).inField("topic"));
+    throw ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, detail).inField("topic").exception();
   }
 }

@@ -2,7 +2,6 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.limit.StateLimits;
@@ -97,7 +96,7 @@ interface ClusterMode {
    * Waits until the local view shows a committed command. Other nodes are notified only of
    * alterations and deletions; they discover new items through a read barrier.
    */
-  ServiceResult<MetadataResult> awaitVisible(MetadataCommand command, MetadataResult result);
+  MetadataResult awaitVisible(MetadataCommand command, MetadataResult result);
 
   /** Implements {@link ServingCluster#isController}. */
   boolean isController();

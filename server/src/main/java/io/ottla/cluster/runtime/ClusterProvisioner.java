@@ -20,6 +20,8 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
@@ -230,7 +232,8 @@ final class ClusterProvisioner {
   Cluster provisionLocal(
       ClusterIdentity identity, IntPredicate isInitiallyLocal, boolean isDataLost, int kafkaPort)
       throws IOException {
-    Optional<ServiceError> error = validateDirectory(identity.logDirectory());
+    Optional<ServiceError> error =
+        ServiceResult.errorOf(() -> validateDirectory(identity.logDirectory()));
     if (error.isPresent()) {
       throw new IOException(error.get().detail());
     }
@@ -302,55 +305,50 @@ final class ClusterProvisioner {
   }
 
   /** Returns an error if a single server has no memory for another cluster besides these. */
-  Optional<ServiceError> checkCapacity(ClusterSpec spec, List<Cluster> clusters) {
-    Optional<ServiceError> memoryError = stateBudget.checkNewCluster(spec.brokers());
-    if (memoryError.isPresent()) {
-      return memoryError;
-    }
+  void checkCapacity(ClusterSpec spec, List<Cluster> clusters) {
+    stateBudget.checkNewCluster(spec.brokers());
     int replicas = ClusterLayout.replicaCount(spec.brokers());
     for (Cluster cluster : clusters) {
       replicas += ClusterLayout.replicaCount(cluster.brokers().size());
     }
     if (replicas > config.settings().maxGroupReplicas()) {
-      return Optional.of(
-          ServiceError.of(
-              ErrorCode.TOO_MANY_CLUSTERS,
-              "this process has capacity for "
-                  + config.settings().maxGroupReplicas()
-                  + " group replicas; with this cluster there would be "
-                  + replicas));
+      throw new ServiceException(
+          ErrorCode.TOO_MANY_CLUSTERS,
+          "this process has capacity for "
+              + config.settings().maxGroupReplicas()
+              + " group replicas; with this cluster there would be "
+              + replicas);
     }
-    return Optional.empty();
   }
 
   /**
    * Returns an error if a new cluster would take the name of one that should be restored instead.
    */
-  Optional<ServiceError> checkNoBackup(ClusterSpec spec, ClusterList existing) {
+  void checkNoBackup(ClusterSpec spec, ClusterList existing) {
 
-    return config
-        .settings()
-        .bucket()
-        .filter(_ -> existing.find(spec.name()).isEmpty())
-        .flatMap(settings -> BackupNames.checkUnused(settings.bucket(), spec.name()));
+    ServiceResult.throwIfPresent(
+        config
+            .settings()
+            .bucket()
+            .filter(_ -> existing.find(spec.name()).isEmpty())
+            .flatMap(
+                settings ->
+                    ServiceResult.errorOf(
+                        () -> BackupNames.checkUnused(settings.bucket(), spec.name()))));
   }
 
   /** Returns an error if a new cluster cannot use this log directory on this node. */
-  Optional<ServiceError> validateDirectory(String logDirectory) throws IOException {
-    Optional<ServiceError> error = directories.validate(logDirectory);
-    if (error.isPresent()) {
-      return error;
-    }
+  void validateDirectory(String logDirectory) throws IOException {
+    directories.validate(logDirectory);
     for (Path directory : directories.clusterDirectories(logDirectory)) {
       if (!disk.list(directory).isEmpty() && !hasIncompleteCluster(logDirectory)) {
-        return Optional.of(
-            ServiceError.of(
-                    ErrorCode.LOG_DIRECTORY_IN_USE,
-                    "log_directory " + logDirectory + " exists and is not empty")
-                .inField("log_directory"));
+        throw ServiceError.of(
+                ErrorCode.LOG_DIRECTORY_IN_USE,
+                "log_directory " + logDirectory + " exists and is not empty")
+            .inField("log_directory")
+            .exception();
       }
     }
-    return Optional.empty();
   }
 
   /**

@@ -24,10 +24,10 @@ interface ClusterRegistry {
   int featureLevel();
 
   /** Implements {@link Deployment#raiseFeatureLevel}. Requires the provisioning lock. */
-  ServiceResult<Done> raiseFeatureLevel(int level) throws IOException;
+  void raiseFeatureLevel(int level) throws IOException;
 
   /** Chooses the node of each broker of a new cluster, in the order of the broker ids. */
-  ServiceResult<List<Integer>> place(ClusterSpec spec);
+  List<Integer> place(ClusterSpec spec);
 
   /**
    * Durably records a cluster with this identity on these nodes, and starts to open it. Does not
@@ -36,7 +36,7 @@ interface ClusterRegistry {
    * @param restore the committed record of the restore that has staged the cluster, if any. It is
    *     stored in the same step, which also deletes the cluster that it replaces
    */
-  ServiceResult<Done> create(
+  void create(
       ClusterIdentity identity,
       List<Integer> assignedNodes,
       int kafkaPort,
@@ -50,13 +50,13 @@ interface ClusterRegistry {
   RestoreLog restores();
 
   /** Confirms that {@link #restores} is up to date. May block on a read barrier. */
-  ServiceResult<Done> confirmRestores();
+  void confirmRestores();
 
   /**
    * Durably stores the status of a restore. Fails with {@code BACKUP_RUNNING} if {@link
    * RestoreLog#validate} objects. The caller must not hold the provisioning lock.
    */
-  ServiceResult<Done> recordRestore(RestoreRecord record);
+  void recordRestore(RestoreRecord record);
 
   /** Returns why it is of no use to wait for a new cluster, if that is so. Never blocks. */
   Optional<String> creationFailure(UUID clusterId);
@@ -65,7 +65,7 @@ interface ClusterRegistry {
   void reconcilePeers();
 
   /** Replicates a change of the Kafka ports. The caller then applies it locally. */
-  ServiceResult<Done> setKafkaPort(Cluster cluster, int kafkaPort);
+  void setKafkaPort(Cluster cluster, int kafkaPort);
 
   /**
    * Replicates a deletion; empty if there is nothing to replicate. The caller then removes the
@@ -83,7 +83,7 @@ interface ClusterRegistry {
    * Confirms that this node has opened the named cluster if it exists, or all clusters if no name
    * is given. May block on a read barrier.
    */
-  ServiceResult<Done> confirmClusters(Optional<String> name);
+  void confirmClusters(Optional<String> name);
 
   /** Returns this node's copy of the claims to topic names. Never blocks. */
   TopicClaims topicClaims();
@@ -92,7 +92,7 @@ interface ClusterRegistry {
    * Durably records a claim, and blocks until the reachable nodes have it. The caller must not hold
    * the provisioning lock.
    */
-  ServiceResult<Done> claim(TopicClaims.Claim claim);
+  void claim(TopicClaims.Claim claim);
 
   /** Stops following the changes of other nodes. */
   void close();

@@ -195,7 +195,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * @return the cluster, or an error if the spec is rejected or the cluster is not ready in time
    * @throws UncheckedIOException if a disk operation fails
    */
-  public ServiceResult<Cluster> createCluster(ClusterSpec spec) {
+  public Cluster createCluster(ClusterSpec spec) {
     return creator.create(spec);
   }
 
@@ -274,10 +274,10 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    *
    * @throws UncheckedIOException if a disk operation fails
    */
-  public ServiceResult<Done> raiseFeatureLevel(int level) {
+  public void raiseFeatureLevel(int level) {
     provisioningLock.lock();
     try {
-      return registry.raiseFeatureLevel(level);
+      registry.raiseFeatureLevel(level);
     } catch (IOException e) {
       throw new UncheckedIOException("failed to raise the feature level", e);
     } finally {
@@ -315,24 +315,20 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    *
    * @param kafkaPort the new setting, as defined by {@link KafkaPorts}; empty to leave it unchanged
    */
-  public ServiceResult<Cluster> alterCluster(String name, OptionalInt kafkaPort) {
+  public Cluster alterCluster(String name, OptionalInt kafkaPort) {
     provisioningLock.lock();
     try {
-      ServiceResult<Cluster> found = resolveCluster(Optional.of(name));
+      ServiceResult<Cluster> found = ServiceResult.of(() -> resolveCluster(Optional.of(name)));
       if (kafkaPort.isPresent() && found instanceof ServiceResult.Ok<Cluster>(Cluster cluster)) {
         int newPort = kafkaPort.getAsInt();
-        Optional<ServiceError> error =
-            mode.portAllocator(snapshot(), name, cluster.brokers().size()).validate(newPort);
-        if (error.isPresent()) {
-          return ServiceResult.rejected(error.get());
-        }
-        if (registry.setKafkaPort(cluster, newPort)
+        mode.portAllocator(snapshot(), name, cluster.brokers().size()).validate(newPort);
+        if (ServiceResult.ofVoid(() -> registry.setKafkaPort(cluster, newPort))
             instanceof ServiceResult.Rejected<?>(ServiceError cause)) {
-          return ServiceResult.rejected(cause);
+          throw cause.exception();
         }
         applyKafkaPort(cluster, newPort);
       }
-      return found;
+      return found.orThrow();
     } catch (IOException e) {
       throw new UncheckedIOException("failed to alter cluster " + name, e);
     } finally {
@@ -346,20 +342,26 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    *
    * @throws UncheckedIOException if a disk operation fails; the call may be retried
    */
-  public ServiceResult<Done> deleteCluster(String name) {
+  public void deleteCluster(String name) {
     provisioningLock.lock();
     try {
       find(name).map(Cluster::backup).ifPresent(ClusterArchiver::flush);
       Optional<ServiceResult<Done>> quorumResult = registry.delete(name);
       if (quorumResult.orElse(null) instanceof ServiceResult.Rejected<Done> failure) {
-        return failure;
+        failure.orThrow();
+        return;
       }
       Optional<Cluster> cluster = find(name);
       if (cluster.isEmpty()) {
-        return quorumResult.isPresent() ? quorumResult.get() : deleteOffline(name);
+        if (quorumResult.isPresent()) {
+          quorumResult.get().orThrow();
+        } else {
+          deleteOffline(name);
+        }
+        return;
       }
       deleteLocal(cluster.get());
-      return ServiceResult.ok(Done.DONE);
+
     } catch (IOException e) {
       throw new UncheckedIOException(
           "cluster " + name + " could not be deleted completely; retry the deletion", e);
@@ -415,18 +417,20 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    *
    * @throws UncheckedIOException if a disk operation fails; the call may be retried
    */
-  public ServiceResult<Done> deleteOfflineCluster(String logDirectory) {
+  public void deleteOfflineCluster(String logDirectory) {
     provisioningLock.lock();
     try {
       for (OfflineCluster offline : offlineClusters) {
         if (offline.logDirectory().equals(logDirectory)) {
-          return deleteOffline(offline);
+          deleteOffline(offline);
+          return;
         }
       }
       String detail =
           "no offline cluster has log_directory " + ServiceError.abbreviate(logDirectory);
-      return ServiceResult.rejected(
-          ServiceError.of(ErrorCode.CLUSTER_NOT_FOUND, detail).inField("log_directory"));
+      throw ServiceError.of(ErrorCode.CLUSTER_NOT_FOUND, detail)
+          .inField("log_directory")
+          .exception();
     } catch (IOException e) {
       throw new UncheckedIOException(
           "log_directory " + logDirectory + " could not be removed; retry the deletion", e);
@@ -436,18 +440,23 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   }
 
   /** A name never selects a log directory for deletion, because a cluster could take that name. */
-  private ServiceResult<Done> deleteOffline(String name) throws IOException {
+  private void deleteOffline(String name) throws IOException {
     Optional<OfflineCluster> offline = snapshot().findOffline(name);
-    return offline.isPresent() ? deleteOffline(offline.get()) : snapshot().offlineOrNotFound(name);
+    if (offline.isPresent()) {
+      deleteOffline(offline.get());
+    } else {
+      snapshot().offlineOrNotFound(name);
+    }
   }
 
-  private ServiceResult<Done> deleteOffline(OfflineCluster offline) throws IOException {
+  private void deleteOffline(OfflineCluster offline) throws IOException {
     if (offline.state() == OfflineCluster.OfflineState.DELETING
         || (nodes().isEmpty() && provisioner.hasNoFiles(offline.logDirectory()))) {
       removeOffline(offline);
-      return ServiceResult.ok(Done.DONE);
+
+      return;
     }
-    return ServiceResult.rejected(ClusterList.offlineError(offline));
+    throw ClusterList.offlineError(offline).exception();
   }
 
   /** Returns the clusters that exist in the data directories but are offline. */
@@ -482,7 +491,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * Returns the cluster with this name or, if the name is empty, the default cluster. A miss may
    * block on a read barrier.
    */
-  public ServiceResult<Cluster> resolveCluster(Optional<String> name) {
+  public Cluster resolveCluster(Optional<String> name) {
     return lookUpConsistently(name, () -> snapshot().resolveCluster(name));
   }
 
@@ -490,7 +499,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * Finds a topic in the given cluster or, if none is given, in the one that its name means. May
    * block on a read barrier.
    */
-  public ServiceResult<ResolvedTopic> resolveTopic(Optional<String> cluster, String topic) {
+  public ResolvedTopic resolveTopic(Optional<String> cluster, String topic) {
     return lookUpConsistently(cluster, () -> snapshot().resolveTopic(cluster, topic));
   }
 
@@ -498,39 +507,40 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * Runs a lookup, and reports "not found" only after confirming that this node has opened every
    * cluster that could match.
    */
-  private <T> ServiceResult<T> lookUpConsistently(
-      Optional<String> cluster, Supplier<ServiceResult<T>> lookup) {
-    ServiceResult<T> found = lookup.get();
+  private <T> T lookUpConsistently(Optional<String> cluster, Supplier<T> lookup) {
+    ServiceResult<T> found = ServiceResult.of(() -> lookup.get());
     if (found instanceof ServiceResult.Rejected<T>(ServiceError error)
         && (error.code() == ErrorCode.CLUSTER_NOT_FOUND
             || error.code() == ErrorCode.CLUSTER_REQUIRED
             || error.code() == ErrorCode.TOPIC_NOT_FOUND)) {
-      return confirmClusters(cluster).then(_ -> lookup.get());
+      confirmClusters(cluster);
+      return lookup.get();
     }
-    return found;
+    return found.orThrow();
   }
 
   @Override
-  public ServiceResult<Done> confirmClusters(Optional<String> name) {
-    return registry.confirmClusters(name);
+  public void confirmClusters(Optional<String> name) {
+    registry.confirmClusters(name);
   }
 
   @Override
-  public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
-    return resolveCluster(cluster).then(ServiceResult::ok);
+  public ServingCluster cluster(Optional<String> cluster) {
+    return ServiceResult.of(() -> resolveCluster(cluster)).then(ServiceResult::ok).orThrow();
   }
 
   @Override
-  public ServiceResult<TopicRef> topic(Optional<String> cluster, String topic) {
-    return resolveTopic(cluster, topic)
-        .then(found -> ServiceResult.ok(new TopicRef(found.cluster(), found.topic())));
+  public TopicRef topic(Optional<String> cluster, String topic) {
+    ResolvedTopic found = resolveTopic(cluster, topic);
+    return new TopicRef(found.cluster(), found.topic());
   }
 
   @Override
-  public ServiceResult<TopicRef> topicAmong(Predicate<String> clusterFilter, String topic) {
-    return lookUpConsistently(
-            Optional.empty(), () -> snapshot().resolveTopicAmong(clusterFilter, topic))
-        .map(found -> new TopicRef(found.cluster(), found.topic()));
+  public TopicRef topicAmong(Predicate<String> clusterFilter, String topic) {
+    ResolvedTopic found =
+        lookUpConsistently(
+            Optional.empty(), () -> snapshot().resolveTopicAmong(clusterFilter, topic));
+    return new TopicRef(found.cluster(), found.topic());
   }
 
   @Override

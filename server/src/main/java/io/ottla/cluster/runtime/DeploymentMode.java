@@ -5,7 +5,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
@@ -41,7 +40,7 @@ interface DeploymentMode {
   boolean placesCells();
 
   /** Returns an error if this number of brokers cannot be distributed across the nodes. */
-  Optional<ServiceError> validateBrokerCount(int brokerCount);
+  void validateBrokerCount(int brokerCount);
 
   /**
    * Returns the allocator for a cluster's Kafka ports. A cluster uses one port per broker in a

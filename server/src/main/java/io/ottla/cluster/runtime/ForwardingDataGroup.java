@@ -6,7 +6,6 @@ import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.dispatch.WorkerLender;
 import io.ottla.cluster.forwarding.RemoteDataGroup;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.transport.BrokerLink;
@@ -69,7 +68,7 @@ final class ForwardingDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public <T> ServiceResult<T> queryLeader(LeaderQuery<T> query) {
+  public <T> T queryLeader(LeaderQuery<T> query) {
     return hasRemoteLeader() ? remote.queryLeader(query) : queryLocally(query);
   }
 

@@ -7,6 +7,7 @@ import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -96,7 +97,9 @@ public final class LeaderEpochFence {
 
   private LeaderTerm endTermLocally(EndTerm request) {
     Cluster cluster =
-        deployment.resolveCluster(Optional.of(request.cluster())).toOptional().orElse(null);
+        ServiceResult.of(() -> deployment.resolveCluster(Optional.of(request.cluster())))
+            .toOptional()
+            .orElse(null);
     if (cluster == null || request.group() > cluster.dataGroups().size()) {
       return new LeaderTerm(NO_TERM);
     }

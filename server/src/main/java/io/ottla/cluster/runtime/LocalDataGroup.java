@@ -3,7 +3,6 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -54,7 +53,7 @@ final class LocalDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public <T> ServiceResult<T> queryLeader(LeaderQuery<T> query) {
+  public <T> T queryLeader(LeaderQuery<T> query) {
     return queryLocally(query);
   }
 

@@ -107,7 +107,7 @@ public record LostCells(Deployment deployment, Nodes nodes) {
     if (status == null || status.broker(name, assignment).isEmpty()) {
       return new Member(name, status != null, /* isStopped= */ status != null, Map.of());
     }
-    return switch (nodes.peers().call(assignment.node(), query)) {
+    return switch (ServiceResult.of(() -> nodes.peers().call(assignment.node(), query))) {
       case ServiceResult.Ok<Member>(var member) -> member;
       case ServiceResult.Rejected<Member>(var error) ->
           throw new CommandRejectedException(

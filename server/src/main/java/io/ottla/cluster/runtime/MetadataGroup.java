@@ -1,7 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCodec;
@@ -94,7 +94,7 @@ final class MetadataGroup {
    * retried: a duplicate registration would be orphaned, and a late alteration could undo a newer
    * one.
    */
-  ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
+  MetadataResult submit(MetadataCommand command, Duration timeout) {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
     boolean isInDoubt = false;
     String reason = "the metadata group has no reachable leader";
@@ -144,10 +144,11 @@ final class MetadataGroup {
     }
   }
 
-  private static ServiceResult<MetadataResult> toServiceResult(MetadataResult result) {
-    return result instanceof MetadataResult.NotInitialized
-        ? ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is still being created")
-        : ServiceResult.ok(result);
+  private static MetadataResult toServiceResult(MetadataResult result) {
+    if (result instanceof MetadataResult.NotInitialized) {
+      throw new ServiceException(ErrorCode.NOT_READY, "the cluster is still being created");
+    }
+    return result;
   }
 
   private static boolean isIdempotent(MetadataCommand command) {
@@ -187,12 +188,13 @@ final class MetadataGroup {
     };
   }
 
-  private static ServiceResult<MetadataResult> notCommitted(boolean isInDoubt, String reason) {
+  private static MetadataResult notCommitted(boolean isInDoubt, String reason) {
     LOG.warn("metadata command not committed: reason={}", reason);
-    return isInDoubt
-        ? ServiceResult.rejected(
-            ErrorCode.NOT_COMMITTED, "the change may or may not have been applied: " + reason)
-        : ServiceResult.rejected(ErrorCode.NO_LEADER, reason + "; nothing was changed");
+    if (isInDoubt) {
+      throw new ServiceException(
+          ErrorCode.NOT_COMMITTED, "the change may or may not have been applied: " + reason);
+    }
+    throw new ServiceException(ErrorCode.NO_LEADER, reason + "; nothing was changed");
   }
 
   private ReplicationGroup.ProposalOutcome attempt(

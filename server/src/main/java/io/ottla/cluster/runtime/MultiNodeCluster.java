@@ -17,6 +17,7 @@ import io.ottla.cluster.placement.CellRecovery;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
@@ -103,7 +104,11 @@ final class MultiNodeCluster implements ClusterMode {
             .filter(committed -> committed.dataGroupCount() < members.identity().dataGroupCount())
             .isPresent()
         && hasLocalMetadataLeader()) {
-      var _ = cluster.submit(new MetadataCommand.SplitCells(members.identity()), COMMAND_TIMEOUT);
+      var _ =
+          ServiceResult.of(
+              () ->
+                  cluster.submit(
+                      new MetadataCommand.SplitCells(members.identity()), COMMAND_TIMEOUT));
     }
   }
 
@@ -306,8 +311,7 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   @Override
-  public ServiceResult<MetadataResult> awaitVisible(
-      MetadataCommand command, MetadataResult result) {
+  public MetadataResult awaitVisible(MetadataCommand command, MetadataResult result) {
     if (command instanceof MetadataCommand.AlterTopic
         || command instanceof MetadataCommand.DeleteTopic
         || command instanceof MetadataCommand.ReplaceQueue
@@ -317,17 +321,21 @@ final class MultiNodeCluster implements ClusterMode {
     }
     // The view need not have an identity: a new cluster's limits are set before it has one.
     ServiceResult<MetadataResult> confirmed =
-        LeaderRetry.call(
-            cluster,
+        ServiceResult.of(
             () ->
-                leaders.awaitCurrentView()
-                    ? ServiceResult.ok(result)
-                    : ServiceResult.rejected(ErrorCode.NO_LEADER, ""));
-    return confirmed instanceof ServiceResult.Ok
-        ? confirmed
-        : ServiceResult.rejected(
-            ErrorCode.NOT_COMMITTED,
-            "the change was committed, but is not visible on this node yet");
+                LeaderRetry.call(
+                    cluster,
+                    () -> {
+                      if (!leaders.awaitCurrentView()) {
+                        throw new ServiceException(ErrorCode.NO_LEADER, "");
+                      }
+                      return result;
+                    }));
+    if (!(confirmed instanceof ServiceResult.Ok)) {
+      throw new ServiceException(
+          ErrorCode.NOT_COMMITTED, "the change was committed, but is not visible on this node yet");
+    }
+    return confirmed.orThrow();
   }
 
   @Override

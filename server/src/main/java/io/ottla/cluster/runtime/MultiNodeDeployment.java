@@ -71,16 +71,15 @@ final class MultiNodeDeployment implements DeploymentMode {
   }
 
   @Override
-  public Optional<ServiceError> validateBrokerCount(int brokerCount) {
+  public void validateBrokerCount(int brokerCount) {
     if (brokerCount % ClusterLayout.CELL_BROKERS != 0) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.NOT_ENOUGH_NODES,
-                  "in a multi-node deployment, brokers form cells of three: num_brokers must be"
-                      + " a multiple of 3")
-              .inField("num_brokers"));
+      throw ServiceError.of(
+              ErrorCode.NOT_ENOUGH_NODES,
+              "in a multi-node deployment, brokers form cells of three: num_brokers must be"
+                  + " a multiple of 3")
+          .inField("num_brokers")
+          .exception();
     }
-    return Optional.empty();
   }
 
   @Override

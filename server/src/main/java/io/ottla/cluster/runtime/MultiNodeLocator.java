@@ -13,8 +13,6 @@ import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.partition.SegmentSource;
@@ -166,10 +164,12 @@ final class MultiNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public ServiceResult<Done> startOrStop(Broker broker, BrokerAction action) {
-    return isLocal(broker)
-        ? lifecycle.startOrStop(broker, action)
-        : nodes.remoteBrokers().startOrStop(nodeOf(broker.id()), clusterId, broker.id(), action);
+  public void startOrStop(Broker broker, BrokerAction action) {
+    if (isLocal(broker)) {
+      lifecycle.startOrStop(broker, action);
+    } else {
+      nodes.remoteBrokers().startOrStop(nodeOf(broker.id()), clusterId, broker.id(), action);
+    }
   }
 
   @Override

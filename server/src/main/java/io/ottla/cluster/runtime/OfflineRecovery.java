@@ -14,6 +14,7 @@ import io.ottla.cluster.directory.layout.DeploymentLock;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.replication.api.GroupSpec;
@@ -97,17 +98,17 @@ public final class OfflineRecovery implements AutoCloseable {
    * @param execute false for a dry run
    * @return the lines to print, or an error if the directory cannot be adopted
    */
-  public ServiceResult<List<String>> adopt(
-      String logDirectory, int brokerId, Path directory, boolean execute) throws IOException {
+  public List<String> adopt(String logDirectory, int brokerId, Path directory, boolean execute)
+      throws IOException {
     if (!(files.read(logDirectory) instanceof ReadResult.Intact(ClusterFile file))) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.CLUSTER_NOT_FOUND, "no intact cluster found in " + logDirectory);
     }
     DirectoryAdoption adoption = adoption(file);
     Path realPath = directory.toRealPath();
     Optional<String> error = adoption.validate(brokerId, realPath);
     if (error.isPresent()) {
-      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, error.get());
+      throw new ServiceException(ErrorCode.BROKER_FAILED, error.get());
     }
     List<String> lines = new ArrayList<>();
     lines.add(realPath + " becomes the directory of broker " + brokerId + ".");
@@ -124,7 +125,7 @@ public final class OfflineRecovery implements AutoCloseable {
     } else {
       lines.add("Nothing was changed. Run again with --execute to apply.");
     }
-    return ServiceResult.ok(lines);
+    return lines;
   }
 
   /**
@@ -135,8 +136,8 @@ public final class OfflineRecovery implements AutoCloseable {
    * @param execute false for a dry run
    * @return the lines to print, or an error if the group cannot be recovered
    */
-  public ServiceResult<List<String>> recoverGroup(
-      String cluster, int group, OptionalInt source, boolean execute) throws IOException {
+  public List<String> recoverGroup(String cluster, int group, OptionalInt source, boolean execute)
+      throws IOException {
     Optional<ClusterFile> clusterFile = find(cluster);
     if (clusterFile.isEmpty()) {
       return clusterNotFound(cluster);
@@ -145,10 +146,10 @@ public final class OfflineRecovery implements AutoCloseable {
       return multiNodeError();
     }
     if (group < 0 || group >= ClusterLayout.groups(clusterFile.get().identity()).size()) {
-      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, "group " + group + " does not exist");
+      throw new ServiceException(ErrorCode.BROKER_FAILED, "group " + group + " does not exist");
     }
-    return recoverOne(clusterFile.get(), group, source, execute)
-        .then(lines -> withSummary(lines, execute));
+    List<String> lines = recoverOne(clusterFile.get(), group, source, execute);
+    return withSummary(lines, execute);
   }
 
   /**
@@ -161,8 +162,8 @@ public final class OfflineRecovery implements AutoCloseable {
    * @return the lines to print, or an error if a group needs recovery but cannot be recovered. That
    *     does not prevent the recovery of the other groups
    */
-  public ServiceResult<List<String>> recoverAllGroups(
-      String cluster, OptionalInt source, boolean execute) throws IOException {
+  public List<String> recoverAllGroups(String cluster, OptionalInt source, boolean execute)
+      throws IOException {
     Optional<ClusterFile> clusterFile = find(cluster);
     if (clusterFile.isEmpty()) {
       return clusterNotFound(cluster);
@@ -175,16 +176,18 @@ public final class OfflineRecovery implements AutoCloseable {
         GroupRecovery.unfinishedGroup(storage(clusterFile.get()), clusterFile.get());
     if (unfinishedGroup.isPresent()) {
       ServiceResult<List<String>> result =
-          recoverOne(clusterFile.get(), unfinishedGroup.get(), source, execute);
+          ServiceResult.of(
+              () -> recoverOne(clusterFile.get(), unfinishedGroup.get(), source, execute));
       if (!(result instanceof ServiceResult.Ok<List<String>>(List<String> groupLines))
           || !execute) {
-        return result.then(output -> withSummary(output, execute));
+        List<String> output = result.orThrow();
+        return withSummary(output, execute);
       }
       lines.addAll(groupLines);
     }
     boolean allRecoverable = true;
     for (GroupSpec group : ClusterLayout.groups(clusterFile.get().identity())) {
-      switch (recoverIfNeeded(cluster, group.number(), source, execute)) {
+      switch (ServiceResult.of(() -> recoverIfNeeded(cluster, group.number(), source, execute))) {
         case ServiceResult.Ok<List<String>>(List<String> groupLines) -> lines.addAll(groupLines);
         case ServiceResult.Rejected<List<String>>(ServiceError error) -> {
           allRecoverable = false;
@@ -193,14 +196,14 @@ public final class OfflineRecovery implements AutoCloseable {
         }
       }
     }
-    return allRecoverable
-        ? withSummary(lines, execute)
-        : ServiceResult.rejected(
-            ErrorCode.BROKER_FAILED,
-            "not all groups can be recovered\n" + String.join("\n", lines));
+    if (!allRecoverable) {
+      throw new ServiceException(
+          ErrorCode.BROKER_FAILED, "not all groups can be recovered\n" + String.join("\n", lines));
+    }
+    return withSummary(lines, execute);
   }
 
-  private ServiceResult<List<String>> recoverIfNeeded(
+  private List<String> recoverIfNeeded(
       String cluster, int group, OptionalInt source, boolean execute) throws IOException {
     try {
       // Reread the file, because each recovery may change it.
@@ -209,10 +212,9 @@ public final class OfflineRecovery implements AutoCloseable {
               .orElseThrow(() -> new IOException("cluster " + cluster + " no longer exists"));
       return recovery(file, group).isNeeded()
           ? recoverOne(file, group, source, execute)
-          : ServiceResult.ok(
-              List.of(
-                  title(file, group)
-                      + ": no recovery needed, a leader will be elected at the next startup"));
+          : List.of(
+              title(file, group)
+                  + ": no recovery needed, a leader will be elected at the next startup");
     } catch (IOException e) {
       throw new IOException(
           "group "
@@ -225,8 +227,8 @@ public final class OfflineRecovery implements AutoCloseable {
   }
 
   /** Recovers one group, and returns its report without the final summary line. */
-  private ServiceResult<List<String>> recoverOne(
-      ClusterFile file, int group, OptionalInt source, boolean execute) throws IOException {
+  private List<String> recoverOne(ClusterFile file, int group, OptionalInt source, boolean execute)
+      throws IOException {
     GroupRecovery recovery = recovery(file, group);
     int sourceBroker = source.isPresent() ? source.getAsInt() : recovery.defaultSource();
     List<String> lines = new ArrayList<>();
@@ -235,7 +237,7 @@ public final class OfflineRecovery implements AutoCloseable {
     Optional<String> error = recovery.validate(sourceBroker);
     if (error.isPresent()) {
       lines.add(error.get());
-      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, String.join("\n", lines));
+      throw new ServiceException(ErrorCode.BROKER_FAILED, String.join("\n", lines));
     }
     lines.addAll(
         recovery.isInProgress(sourceBroker)
@@ -244,16 +246,16 @@ public final class OfflineRecovery implements AutoCloseable {
     if (execute) {
       recovery.execute(sourceBroker);
     }
-    return ServiceResult.ok(lines);
+    return lines;
   }
 
-  private static ServiceResult<List<String>> withSummary(List<String> lines, boolean executed) {
+  private static List<String> withSummary(List<String> lines, boolean executed) {
     List<String> output = new ArrayList<>(lines);
     output.add(
         executed
             ? "Done. The previous data is quarantined next to each broker directory."
             : "Nothing was changed. Run again with --execute to apply.");
-    return ServiceResult.ok(output);
+    return output;
   }
 
   private GroupRecovery recovery(ClusterFile file, int group) {
@@ -281,16 +283,15 @@ public final class OfflineRecovery implements AutoCloseable {
    * Returns the error for a multi-node deployment, whose remote replicas would diverge from the
    * recovered ones.
    */
-  private static ServiceResult<List<String>> multiNodeError() {
-    return ServiceResult.rejected(
+  private static List<String> multiNodeError() {
+    throw new ServiceException(
         ErrorCode.BROKER_FAILED,
         "these directories belong to a multi-node deployment, which is recovered while it runs:"
             + " start this node, and see ./ottla node recover-cells --help");
   }
 
-  private static ServiceResult<List<String>> clusterNotFound(String cluster) {
-    return ServiceResult.rejected(
-        ErrorCode.CLUSTER_NOT_FOUND, "no intact cluster named " + cluster);
+  private static List<String> clusterNotFound(String cluster) {
+    throw new ServiceException(ErrorCode.CLUSTER_NOT_FOUND, "no intact cluster named " + cluster);
   }
 
   private Optional<ClusterFile> find(String cluster) throws IOException {

@@ -7,6 +7,7 @@ import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;
@@ -116,24 +117,25 @@ public final class RestoreTracker {
    * @param restore returns the report. If it has committed a cluster, the readiness of that cluster
    *     decides the outcome instead
    */
-  public ServiceResult<RestoreRecord> begin(
+  public RestoreRecord begin(
       boolean isDryRun,
       Optional<UUID> replaces,
       RestoreProgress listener,
-      Function<Run, ServiceResult<String>> restore) {
+      Function<Run, String> restore) {
     var record =
         RestoreRecord.running(
             UUID.randomUUID(), nodeId(), deployment.clock().millis(), isDryRun, replaces);
     var run = new Run(record, listener);
     awaitExitOfEndedRun();
     if (!current.compareAndSet(null, run)) {
-      return ServiceResult.rejected(ErrorCode.BACKUP_RUNNING, "another restore is still running");
+      throw new ServiceException(ErrorCode.BACKUP_RUNNING, "another restore is still running");
     }
     boolean isStored = false;
     try {
-      ServiceResult<Done> stored = registry.recordRestore(record);
+      ServiceResult<Done> stored = ServiceResult.ofVoid(() -> registry.recordRestore(record));
       isStored = stored instanceof ServiceResult.Ok;
-      return stored.map(_ -> record);
+      stored.orThrow();
+      return record;
     } finally {
       if (isStored) {
         // A platform thread, because a replay is CPU-bound.
@@ -169,12 +171,12 @@ public final class RestoreTracker {
     run.ended.countDown();
   }
 
-  private void execute(Run run, Function<Run, ServiceResult<String>> restore) {
+  private void execute(Run run, Function<Run, String> restore) {
     ServiceResult<String> outcome =
         ServiceResult.rejected(
             ErrorCode.RESTORE_FAILED, "an internal error occurred; see the server's log");
     try {
-      outcome = restore.apply(run);
+      outcome = ServiceResult.of(() -> restore.apply(run));
     } catch (CancellationException e) {
       outcome = ServiceResult.rejected(interrupted());
     } catch (RuntimeException e) {
@@ -210,7 +212,10 @@ public final class RestoreTracker {
     // A cluster that is not ready during a shutdown becomes ready after it.
     boolean isPremature =
         deployment.isStopping() && ended.isCommitted() && ended.failure().isPresent();
-    boolean isStored = !isPremature && registry.recordRestore(ended) instanceof ServiceResult.Ok;
+    boolean isStored =
+        !isPremature
+            && ServiceResult.ofVoid(() -> registry.recordRestore(ended))
+                instanceof ServiceResult.Ok;
     if (isStored) {
       ended
           .failure()
@@ -221,7 +226,8 @@ public final class RestoreTracker {
   }
 
   private RestoreRecord awaitCluster(RestoreRecord committed) {
-    return switch (deployment.creator().awaitReady(committed.id(), "the restored cluster")) {
+    return switch (ServiceResult.of(
+        () -> deployment.creator().awaitReady(committed.id(), "the restored cluster"))) {
       case ServiceResult.Ok<Cluster>(Cluster cluster) -> {
         cluster.locator().awaitPorts();
         yield committed.succeeded();
@@ -258,8 +264,9 @@ public final class RestoreTracker {
   }
 
   /** Returns the latest restores. May block on a read barrier. */
-  public ServiceResult<RestoreLog> log() {
-    return registry.confirmRestores().map(_ -> registry.restores());
+  public RestoreLog log() {
+    registry.confirmRestores();
+    return registry.restores();
   }
 
   /** Returns the progress of a restore that has not ended. May block for its node. */

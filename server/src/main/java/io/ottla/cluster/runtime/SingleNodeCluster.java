@@ -8,7 +8,6 @@ import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.limit.StateLimits;
@@ -160,9 +159,8 @@ final class SingleNodeCluster implements ClusterMode {
   }
 
   @Override
-  public ServiceResult<MetadataResult> awaitVisible(
-      MetadataCommand command, MetadataResult result) {
-    return ServiceResult.ok(result);
+  public MetadataResult awaitVisible(MetadataCommand command, MetadataResult result) {
+    return result;
   }
 
   @Override

@@ -9,7 +9,7 @@ import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.RestoreLog;
@@ -77,9 +77,7 @@ final class SingleNodeDeployment implements DeploymentMode {
   }
 
   @Override
-  public Optional<ServiceError> validateBrokerCount(int brokerCount) {
-    return Optional.empty();
-  }
+  public void validateBrokerCount(int brokerCount) {}
 
   @Override
   public PortAllocator portAllocator(ClusterList clusters, String name, int brokerCount) {
@@ -145,18 +143,17 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public ServiceResult<Done> raiseFeatureLevel(int level) throws IOException {
+    public void raiseFeatureLevel(int level) throws IOException {
       provisioner.deploymentFiles().setFeatureLevel(Math.max(level, featureLevel()));
-      return ServiceResult.ok(Done.DONE);
     }
 
     @Override
-    public ServiceResult<List<Integer>> place(ClusterSpec spec) {
-      return ServiceResult.ok(Collections.nCopies(spec.brokers(), 1));
+    public List<Integer> place(ClusterSpec spec) {
+      return Collections.nCopies(spec.brokers(), 1);
     }
 
     @Override
-    public ServiceResult<Done> create(
+    public void create(
         ClusterIdentity identity,
         List<Integer> assignedNodes,
         int kafkaPort,
@@ -170,11 +167,11 @@ final class SingleNodeDeployment implements DeploymentMode {
                 Optional.of(ClusterFile.creating(identity, kafkaPort)));
         installRestoredCluster();
       } else if (!replicatedClusters().isEmpty()) {
-        return notInstalled();
+        notInstalled();
+        return;
       } else {
         deployment.add(provisioner.create(identity, kafkaPort));
       }
-      return ServiceResult.ok(Done.DONE);
     }
 
     @Override
@@ -188,28 +185,28 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public ServiceResult<Done> confirmRestores() {
-      return ServiceResult.ok(Done.DONE);
-    }
+    public void confirmRestores() {}
 
     @Override
-    public ServiceResult<Done> recordRestore(RestoreRecord record) {
-      return deployment.underProvisioningLock(
-          () -> {
-            Optional<String> objection = restores().validate(record);
-            if (objection.isPresent()) {
-              return ServiceResult.rejected(ErrorCode.BACKUP_RUNNING, objection.get());
-            }
-            try {
-              DeploymentFiles files = provisioner.deploymentFiles();
-              files.setRestores(restores().with(record), files.restoredCluster());
-              return ServiceResult.ok(Done.DONE);
-            } catch (IOException e) {
-              return ServiceResult.rejected(
-                  ErrorCode.NOT_COMMITTED,
-                  "the status of the restore cannot be written: " + e.getMessage());
-            }
-          });
+    public void recordRestore(RestoreRecord record) {
+      deployment
+          .underProvisioningLock(
+              () -> {
+                Optional<String> objection = restores().validate(record);
+                if (objection.isPresent()) {
+                  return ServiceResult.rejected(ErrorCode.BACKUP_RUNNING, objection.get());
+                }
+                try {
+                  DeploymentFiles files = provisioner.deploymentFiles();
+                  files.setRestores(restores().with(record), files.restoredCluster());
+                  return ServiceResult.ok(Done.DONE);
+                } catch (IOException e) {
+                  return ServiceResult.rejected(
+                      ErrorCode.NOT_COMMITTED,
+                      "the status of the restore cannot be written: " + e.getMessage());
+                }
+              })
+          .orThrow();
     }
 
     @Override
@@ -226,9 +223,7 @@ final class SingleNodeDeployment implements DeploymentMode {
     public void reconcilePeers() {}
 
     @Override
-    public ServiceResult<Done> setKafkaPort(Cluster cluster, int kafkaPort) {
-      return ServiceResult.ok(Done.DONE);
-    }
+    public void setKafkaPort(Cluster cluster, int kafkaPort) {}
 
     @Override
     public Optional<ServiceResult<Done>> delete(String name) {
@@ -242,16 +237,18 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public ServiceResult<Done> confirmClusters(Optional<String> name) {
+    public void confirmClusters(Optional<String> name) {
       boolean areOpen =
           replicatedClusters().stream()
               .filter(identity -> name.orElse(identity.name()).equals(identity.name()))
               .allMatch(identity -> deployment.snapshot().find(identity.clusterId()).isPresent());
-      return areOpen ? ServiceResult.ok(Done.DONE) : notInstalled();
+      if (!areOpen) {
+        notInstalled();
+      }
     }
 
-    private static ServiceResult<Done> notInstalled() {
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "a restored cluster is not installed yet");
+    private static void notInstalled() {
+      throw new ServiceException(ErrorCode.NOT_READY, "a restored cluster is not installed yet");
     }
 
     @Override
@@ -260,16 +257,18 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public ServiceResult<Done> claim(TopicClaims.Claim claim) {
-      return deployment.underProvisioningLock(
-          () -> {
-            try {
-              provisioner.deploymentFiles().claim(claim);
-              return ServiceResult.ok(Done.DONE);
-            } catch (IOException e) {
-              throw new UncheckedIOException("failed to record the names of new topics", e);
-            }
-          });
+    public void claim(TopicClaims.Claim claim) {
+      deployment
+          .underProvisioningLock(
+              () -> {
+                try {
+                  provisioner.deploymentFiles().claim(claim);
+                  return ServiceResult.ok(Done.DONE);
+                } catch (IOException e) {
+                  throw new UncheckedIOException("failed to record the names of new topics", e);
+                }
+              })
+          .orThrow();
     }
 
     @Override

@@ -7,8 +7,6 @@ import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.partition.SegmentSource;
 import java.util.List;
@@ -92,8 +90,8 @@ final class SingleNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public ServiceResult<Done> startOrStop(Broker broker, BrokerAction action) {
-    return lifecycle.startOrStop(broker, action);
+  public void startOrStop(Broker broker, BrokerAction action) {
+    lifecycle.startOrStop(broker, action);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
@@ -51,7 +52,7 @@ public final class SplitMemoryCheck {
    * @param factor the number of parts into which each cell would be split
    * @return {@code ID_WINDOW_WOULD_SHRINK} if ids could be evicted, or the error of a failed query
    */
-  public static ServiceResult<Done> check(Deployment deployment, Cluster cluster, int factor) {
+  public static void check(Deployment deployment, Cluster cluster, int factor) {
     Nodes nodes = deployment.nodes().orElseThrow();
     var query = new LimitsQuery(cluster.id(), factor);
     Map<UUID, StateLimits> lowest = new HashMap<>();
@@ -63,14 +64,14 @@ public final class SplitMemoryCheck {
       ServiceResult<ProposedLimits> response =
           node == nodes.members().id()
               ? ServiceResult.ok(query.execute(cluster.stateBudget()))
-              : nodes.peers().call(node, query);
+              : ServiceResult.of(() -> nodes.peers().call(node, query));
       switch (response) {
         case ServiceResult.Ok<ProposedLimits>(var proposed) ->
             proposed
                 .byCluster()
                 .forEach((id, limits) -> lowest.merge(id, limits, StateLimits::min));
         case ServiceResult.Rejected<ProposedLimits>(var error) -> {
-          return ServiceResult.rejected(
+          throw new ServiceException(
               ErrorCode.NOT_ENOUGH_NODES,
               "a split needs all of the cluster's nodes, but " + error.detail());
         }
@@ -85,21 +86,25 @@ public final class SplitMemoryCheck {
               result
                   .then(
                       _ ->
-                          LeaderRetry.call(
-                              affected, () -> group.queryLeader(new LeaderQuery.ReportUsage())))
-                  .then(usage -> checkUsage(affected.name(), usage, lowered));
+                          ServiceResult.of(
+                              () ->
+                                  LeaderRetry.call(
+                                      affected,
+                                      () -> group.queryLeader(new LeaderQuery.ReportUsage()))))
+                  .then(
+                      usage ->
+                          ServiceResult.ofVoid(() -> checkUsage(affected.name(), usage, lowered)));
         }
       }
     }
-    return result;
+    result.orThrow();
   }
 
-  private static ServiceResult<Done> checkUsage(
-      String cluster, List<StateUsage> usages, StateLimits lowered) {
+  private static void checkUsage(String cluster, List<StateUsage> usages, StateLimits lowered) {
     for (StateUsage usage : usages) {
       long limit = lowered.of(usage.kind());
       if (DEDUPLICATION_STATE.contains(usage.kind()) && usage.used() > limit) {
-        return ServiceResult.rejected(
+        throw new ServiceException(
             ErrorCode.ID_WINDOW_WOULD_SHRINK,
             ("the split would lower the limit on %s in cluster %s to %s bytes per data group,"
                     + " but %s are in use. The oldest could be evicted, so late retries could be"
@@ -108,6 +113,5 @@ public final class SplitMemoryCheck {
                 .formatted(usage.kind().publicName(), cluster, limit, usage.used()));
       }
     }
-    return ServiceResult.ok(Done.DONE);
   }
 }

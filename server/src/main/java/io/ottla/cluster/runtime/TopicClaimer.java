@@ -41,7 +41,7 @@ public final class TopicClaimer {
    * @param topics for each name, the precedence in the cluster's backup, or {@link
    *     Precedence#FIRST} for a new topic
    */
-  public ServiceResult<Done> claim(ClusterIdentity cluster, Map<String, Precedence> topics) {
+  public void claim(ClusterIdentity cluster, Map<String, Precedence> topics) {
     boolean isImplied =
         isDefault(cluster)
             && deployment.offlineClusters().isEmpty()
@@ -53,20 +53,23 @@ public final class TopicClaimer {
       for (List<String> names :
           topics.keySet().stream().gather(Gatherers.windowFixed(MAX_NAMES_PER_CLAIM)).toList()) {
         var batch = names.stream().collect(Collectors.toMap(name -> name, topics::get));
-        result = result.then(_ -> plan(cluster, batch)).then(registry::claim);
+        result =
+            result
+                .then(_ -> ServiceResult.of(() -> plan(cluster, batch)))
+                .then(arg0 -> ServiceResult.ofVoid(() -> registry.claim(arg0)));
       }
     }
-    return result;
+    result.orThrow();
   }
 
   /**
    * Makes the meaning of a name outlive its topic. The topic may be older than the other clusters
    * and so have no entry, or have one that would be the next to be evicted.
    */
-  public ServiceResult<Done> claimBeforeDeletion(ClusterIdentity cluster, String topic) {
-    return registry.topicClaims().precedenceOf(topic, cluster.name()).equals(Precedence.FIRST)
-        ? claim(cluster, Map.of(topic, Precedence.FIRST))
-        : ServiceResult.ok(Done.DONE);
+  public void claimBeforeDeletion(ClusterIdentity cluster, String topic) {
+    if (registry.topicClaims().precedenceOf(topic, cluster.name()).equals(Precedence.FIRST)) {
+      claim(cluster, Map.of(topic, Precedence.FIRST));
+    }
   }
 
   /** Returns the value of {@code Topic.precedence} for a name that the cluster has claimed. */
@@ -78,24 +81,25 @@ public final class TopicClaimer {
    * Fails with {@code CLUSTER_REQUIRED} unless requests without a cluster name reach the default
    * cluster's topic of this name, or would do so once it is created.
    */
-  public ServiceResult<Done> requireReachable(ServingCluster cluster, String topic) {
+  public void requireReachable(ServingCluster cluster, String topic) {
     TopicClaims.Entry entry = registry.topicClaims().entries().get(topic);
     if (entry == null
         || entry.cluster().equals(cluster.name())
         || (cluster.view().topic(topic).isEmpty() && isDeleted(entry.cluster()))) {
-      return ServiceResult.ok(Done.DONE);
+
+      return;
     }
     String detail =
         ("requests without a cluster for topic %s go to cluster %s, not to the default cluster"
                 + " %s: specify the cluster")
             .formatted(topic, entry.cluster(), cluster.name());
-    return ServiceResult.rejected(
-        ServiceError.of(ErrorCode.CLUSTER_REQUIRED, detail)
-            .inField("cluster")
-            .with(new ErrorDetail.Candidates(clusterNames().toList())));
+    throw ServiceError.of(ErrorCode.CLUSTER_REQUIRED, detail)
+        .inField("cluster")
+        .with(new ErrorDetail.Candidates(clusterNames().toList()))
+        .exception();
   }
 
-  private ServiceResult<Claim> plan(ClusterIdentity cluster, Map<String, Precedence> topics) {
+  private Claim plan(ClusterIdentity cluster, Map<String, Precedence> topics) {
     Map<String, TopicClaims.Entry> entries = registry.topicClaims().entries();
     Map<String, Precedence> preceding = new HashMap<>(topics);
     List<String> unclaimed =
@@ -105,7 +109,7 @@ public final class TopicClaimer {
       String name = defaultName(cluster);
       Optional<Cluster> first = deployment.find(name);
       if (first.isPresent() && !first.get().awaitCurrentView() && !isLoaded(first.get())) {
-        return ServiceResult.rejected(first.get().staleViewError());
+        throw first.get().staleViewError().exception();
       }
       for (String topic : unclaimed) {
         if (first.map(open -> open.view().topic(topic).isPresent()).orElse(!isDeleted(name))) {
@@ -120,8 +124,7 @@ public final class TopicClaimer {
             .distinct()
             .filter(other -> !other.equals(cluster.name()) && isDeleted(other))
             .toList();
-    return ServiceResult.ok(
-        new Claim(cluster.name(), cluster.precedence(), preceding, deleted, evictions(cluster)));
+    return new Claim(cluster.name(), cluster.precedence(), preceding, deleted, evictions(cluster));
   }
 
   /** Evicts nothing while the topics of any cluster, such as one to be restored, are unknown. */

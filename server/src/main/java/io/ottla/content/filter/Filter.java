@@ -71,7 +71,7 @@ public final class Filter implements EventPredicate {
    * @return {@code INVALID_FILTER}, with the line and column, if the text is malformed or outside
    *     the subset
    */
-  public static ServiceResult<Filter> compile(String text) {
+  public static Filter compile(String text) {
     return FilterCompiler.compileCached(text);
   }
 
@@ -84,14 +84,12 @@ public final class Filter implements EventPredicate {
   }
 
   /** Like {@link #compile}, for an optional filter. */
-  public static ServiceResult<Optional<Filter>> compileIfPresent(Optional<String> text) {
-    return text.isPresent()
-        ? compile(text.get()).map(Optional::of)
-        : ServiceResult.ok(Optional.empty());
+  public static Optional<Filter> compileIfPresent(Optional<String> text) {
+    return text.isPresent() ? Optional.of(compile(text.get())) : Optional.empty();
   }
 
   /** Like {@link #compile}, but for the filter of a grant, which may also use {@code auth}. */
-  public static ServiceResult<Filter> compileForGrant(String text) {
+  public static Filter compileForGrant(String text) {
     return FilterCompiler.compile(text, true);
   }
 
@@ -247,7 +245,11 @@ public final class Filter implements EventPredicate {
   private CelRuntime.Program program() {
     CelRuntime.Program current = program;
     if (current == null) {
-      current = FilterCompiler.compile(text, false).toOptional().orElseThrow().program();
+      current =
+          ServiceResult.of(() -> FilterCompiler.compile(text, false))
+              .toOptional()
+              .orElseThrow()
+              .program();
       program = current;
     }
     return current;

@@ -76,15 +76,17 @@ final class FilterCompiler {
   private FilterCompiler() {}
 
   /** Compiles a filter that may not use {@code auth}, or returns it from the cache. */
-  static ServiceResult<Filter> compileCached(String text) {
+  static Filter compileCached(String text) {
     Filter cached = CACHE.getIfPresent(text);
     if (cached != null) {
-      return ServiceResult.ok(cached);
+      return cached;
     }
     ServiceResult<Filter> result =
-        text.length() <= UNTHROTTLED_CHARS ? compile(text, false) : compileThrottled(text);
+        text.length() <= UNTHROTTLED_CHARS
+            ? ServiceResult.of(() -> compile(text, false))
+            : ServiceResult.of(() -> compileThrottled(text));
     result.toOptional().ifPresent(filter -> CACHE.put(text, filter));
-    return result;
+    return result.orThrow();
   }
 
   /** See {@link Filter#restore}. */
@@ -104,13 +106,13 @@ final class FilterCompiler {
     }
   }
 
-  private static ServiceResult<Filter> compileThrottled(String text) {
+  private static Filter compileThrottled(String text) {
     try (var _ = PERMITS.acquire()) {
       return compile(text, false);
     }
   }
 
-  static ServiceResult<Filter> compile(String text, boolean allowsAuth) {
+  static Filter compile(String text, boolean allowsAuth) {
     if (text.length() > Filter.MAX_CHARS) {
       return invalid(
           CelSourceLocation.of(1, Filter.MAX_CHARS),
@@ -128,13 +130,13 @@ final class FilterCompiler {
   }
 
   /** Checks the subset before the types, whose errors are harder to understand. */
-  private static ServiceResult<Filter> checkAndPlan(
-      String text, CelAbstractSyntaxTree parsed, boolean allowsAuth) throws CelValidationException {
+  private static Filter checkAndPlan(String text, CelAbstractSyntaxTree parsed, boolean allowsAuth)
+      throws CelValidationException {
     try {
       FilterAnalysis analysis = FilterAnalysis.of(parsed.getExpr(), allowsAuth);
       CelRuntime.Program program =
           RUNTIME.createProgram(withDynamicDispatch(COMPILER.check(parsed).getAst()));
-      return ServiceResult.ok(new Filter(text, program, analysis, Map.of()));
+      return new Filter(text, program, analysis, Map.of());
     } catch (FilterAnalysis.UnsupportedExpressionException e) {
       CelSource source = parsed.getSource();
       CelSourceLocation location =
@@ -158,17 +160,17 @@ final class FilterCompiler {
         checked.getExpr(), checked.getSource(), references, checked.getTypeMap());
   }
 
-  private static ServiceResult<Filter> invalid(CelSourceLocation location, String reason) {
+  private static Filter invalid(CelSourceLocation location, String reason) {
     // CEL counts lines from one and columns from zero. Both are negative if unknown.
     int line = Math.max(1, location.getLine());
     int column = Math.max(0, location.getColumn()) + 1;
     String position = (line > 1 ? "line " + line + ", " : "") + "column " + column;
-    return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.INVALID_FILTER,
-                "invalid filter at " + position + ": " + ServiceError.abbreviate(reason))
-            .inField("filter")
-            .with(new ErrorDetail.Line(line))
-            .with(new ErrorDetail.Column(column)));
+    throw ServiceError.of(
+            ErrorCode.INVALID_FILTER,
+            "invalid filter at " + position + ": " + ServiceError.abbreviate(reason))
+        .inField("filter")
+        .with(new ErrorDetail.Line(line))
+        .with(new ErrorDetail.Column(column))
+        .exception();
   }
 }

@@ -11,7 +11,6 @@ import io.ottla.http.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -257,7 +256,7 @@ public final class Fields {
   }
 
   /** Compiles the {@code filter} field. The value is empty if the field is absent. */
-  public ServiceResult<Optional<Filter>> filter() {
+  public Optional<Filter> filter() {
     return Filter.compileIfPresent(text("filter"));
   }
 

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
@@ -75,7 +74,7 @@ public final class ClusterRoutes {
             TopicFields.partitions(fields),
             TopicFields.retentionHours(fields, TopicFields.CLUSTER_RETENTION),
             kafkaPort(fields));
-    return Reply.json(201, toJson(orProblem(services.clusters().create(newCluster))));
+    return Reply.json(201, toJson(services.clusters().create(newCluster)));
   }
 
   record ClusterListJson(
@@ -120,8 +119,7 @@ public final class ClusterRoutes {
     boolean isSummary = SummaryView.isRequested(request.fields(Set.of(SummaryView.FIELD)));
     var clusters = services.describeClusters(request.permissions());
     String name = request.pathParameter(0);
-    ClusterDescription cluster =
-        orProblem(isSummary ? clusters.summarize(name) : clusters.describe(name));
+    ClusterDescription cluster = (isSummary ? clusters.summarize(name) : clusters.describe(name));
     return Reply.json(200, toJson(cluster));
   }
 
@@ -138,15 +136,14 @@ public final class ClusterRoutes {
     int timeoutMs =
         fields.integer("timeout_ms", 1, MAX_CHECK_TIMEOUT_MS).orElse(DEFAULT_CHECK_TIMEOUT_MS);
     ClusterCheck result =
-        orProblem(
-            services
-                .checkCluster()
-                .check(
-                    new CheckCluster.CheckRequest(
-                        request.pathParameter(0),
-                        fields.text("topic"),
-                        cursor,
-                        Duration.ofMillis(timeoutMs))));
+        services
+            .checkCluster()
+            .check(
+                new CheckCluster.CheckRequest(
+                    request.pathParameter(0),
+                    fields.text("topic"),
+                    cursor,
+                    Duration.ofMillis(timeoutMs)));
     return Reply.json(200, CheckJson.of(result));
   }
 
@@ -166,10 +163,9 @@ public final class ClusterRoutes {
     return Reply.json(
         200,
         toJson(
-            orProblem(
-                numBrokers.isPresent()
-                    ? services.clusters().split(name, numBrokers.getAsInt(), allowsShorterIdWindow)
-                    : services.clusters().alter(name, kafkaPort))));
+            (numBrokers.isPresent()
+                ? services.clusters().split(name, numBrokers.getAsInt(), allowsShorterIdWindow)
+                : services.clusters().alter(name, kafkaPort))));
   }
 
   /** Reads {@code kafka_port}. An explicit JSON {@code null} disables the Kafka ports. */
@@ -182,14 +178,14 @@ public final class ClusterRoutes {
   /** {@code DELETE /cluster}: deletes the offline cluster in a log directory. */
   private Reply deleteOffline(Request request) {
     String logDirectory = request.fields(Set.of("log_directory")).requiredText("log_directory");
-    orProblem(services.clusters().deleteOffline(logDirectory));
+    services.clusters().deleteOffline(logDirectory);
     return Reply.noContent();
   }
 
   /** {@code DELETE /cluster/{name}}: deletes a cluster and its directory. */
   private Reply delete(Request request) {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
-    orProblem(services.clusters().delete(request.pathParameter(0), isForced));
+    services.clusters().delete(request.pathParameter(0), isForced);
     return Reply.noContent();
   }
 
@@ -205,16 +201,14 @@ public final class ClusterRoutes {
           default -> throw fields.invalid("mode", "must be clean or crash");
         };
     int id = brokerId(request);
-    return brokerStateReply(
-        orProblem(services.clusters().stopBroker(request.pathParameter(0), id, mode)));
+    return brokerStateReply(services.clusters().stopBroker(request.pathParameter(0), id, mode));
   }
 
   /** {@code POST /cluster/{name}/brokers/{id}/start}: starts a stopped broker. */
   private Reply startBroker(Request request) {
     request.fields(Set.of());
     int id = brokerId(request);
-    return brokerStateReply(
-        orProblem(services.clusters().startBroker(request.pathParameter(0), id)));
+    return brokerStateReply(services.clusters().startBroker(request.pathParameter(0), id));
   }
 
   private static int brokerId(Request request) {

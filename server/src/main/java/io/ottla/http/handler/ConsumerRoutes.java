@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
@@ -78,12 +77,11 @@ public final class ConsumerRoutes {
                     Consumers.MAX_SESSION_TIMEOUT_MS)
                 .orElse(DEFAULT_SESSION_TIMEOUT_MS),
             fields.bool("auto_commit").orElse(true),
-            orProblem(fields.filter()).map(Filter::text));
+            fields.filter().map(Filter::text));
     var newConsumer =
         new Consumers.NewConsumer(
             fields.text("cluster"), fields.text("group"), settings, request.memberClient(fields));
-    return Reply.json(
-        201, orProblem(services.consumers(request.permissions()).create(newConsumer)));
+    return Reply.json(201, services.consumers(request.permissions()).create(newConsumer));
   }
 
   record ConsumerListJson(List<ConsumerSummaryJson> consumers, Optional<String> nextCursor) {}
@@ -128,10 +126,9 @@ public final class ConsumerRoutes {
   private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "group", "limit", "cursor"));
     Page<ConsumerSummaryJson> page =
-        orProblem(
-                services
-                    .describeConsumers(request.permissions())
-                    .list(fields.text("cluster"), fields.text("group"), PAGING.parse(fields)))
+        services
+            .describeConsumers(request.permissions())
+            .list(fields.text("cluster"), fields.text("group"), PAGING.parse(fields))
             .map(ConsumerSummaryJson::of);
     return Reply.json(200, new ConsumerListJson(page.items(), PAGING.nextCursor(page)));
   }
@@ -140,14 +137,14 @@ public final class ConsumerRoutes {
   private Reply describe(Request request) {
     request.fields(Set.of());
     ConsumerDescription consumer =
-        orProblem(services.describeConsumers(request.permissions()).describe(consumerId(request)));
+        services.describeConsumers(request.permissions()).describe(consumerId(request));
     return Reply.json(200, ConsumerJson.of(consumer));
   }
 
   /** {@code DELETE /consumer/{id}}: removes a consumer from its group and deletes it. */
   private Reply delete(Request request) {
     request.fields(Set.of());
-    orProblem(services.consumers(request.permissions()).delete(consumerId(request)));
+    services.consumers(request.permissions()).delete(consumerId(request));
     return Reply.noContent();
   }
 
@@ -155,7 +152,7 @@ public final class ConsumerRoutes {
   private Reply heartbeat(Request request) {
     request.fields(Set.of());
     return Reply.json(
-        200, orProblem(services.consumers(request.permissions()).heartbeat(consumerId(request))));
+        200, services.consumers(request.permissions()).heartbeat(consumerId(request)));
   }
 
   /** {@code POST /consumer/{id}/seek}: moves a consumer's positions. */
@@ -171,8 +168,7 @@ public final class ConsumerRoutes {
         to.isPresent()
             ? new SeekRequest.To(consumerId, to.get())
             : new SeekRequest.Offsets(consumerId, OffsetRoutes.parseOffsets(fields, OFFSET_FIELDS));
-    return Reply.json(
-        200, orProblem(services.seekConsumer(request.permissions()).seek(seekRequest)));
+    return Reply.json(200, services.seekConsumer(request.permissions()).seek(seekRequest));
   }
 
   static long consumerId(Request request) {

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.cluster.api.ErasureStatus;
@@ -88,7 +87,7 @@ public final class ErasureRoutes {
             parseKeys(fields),
             fields.texts("keys").stream().anyMatch(TextKeys::isPlain),
             fields.bool("force").orElse(false));
-    return Reply.json(202, ErasureJson.of(orProblem(services.erasures().start(erasure))));
+    return Reply.json(202, ErasureJson.of(services.erasures().start(erasure)));
   }
 
   private static List<byte[]> parseKeys(Fields fields) {
@@ -125,10 +124,9 @@ public final class ErasureRoutes {
   private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "limit", "cursor"));
     Page<ErasureJson> page =
-        orProblem(
-                services
-                    .erasures()
-                    .list(fields.text("cluster"), request.pathParameter(0), PAGING.parse(fields)))
+        services
+            .erasures()
+            .list(fields.text("cluster"), request.pathParameter(0), PAGING.parse(fields))
             .map(ErasureJson::of);
     return Reply.json(200, new ErasureListJson(page.items(), PAGING.nextCursor(page)));
   }
@@ -137,10 +135,7 @@ public final class ErasureRoutes {
   private Reply describe(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     ErasureStatus status =
-        orProblem(
-            services
-                .erasures()
-                .describe(cluster, request.pathParameter(0), request.pathParameter(1)));
+        services.erasures().describe(cluster, request.pathParameter(0), request.pathParameter(1));
     return Reply.json(200, ErasureJson.of(status));
   }
 }

@@ -16,7 +16,6 @@ import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.wire.body.BodyReader;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.poll.PollRequest;
@@ -54,7 +53,7 @@ public final class EventRoutes {
 
   private Map<MediaType, BodyHandler> publishHandlers() {
     PostEvents.Publisher publisher =
-        (permissions, events) -> services.produceEvents(permissions).produce(events);
+        (permissions, events) -> services.produceEvents(permissions).produce(events).orThrow();
     PostEventLines.UploadOpener opener =
         (permissions, stream) -> services.produceEvents(permissions).openStream(stream);
     return Map.of(
@@ -66,7 +65,8 @@ public final class EventRoutes {
         MediaType.CLOUD_EVENTS,
         new BodyHandler.Buffered(
             new PostCloudEvents(
-                (permissions, events) -> services.produceEvents(permissions).produceAll(events)),
+                (permissions, events) ->
+                    services.produceEvents(permissions).produceAll(events).orThrow()),
             BodyReader.MAX_BODY_BYTES),
         MediaType.BYTES,
         new BodyHandler.Buffered(new PostEventBytes(publisher), BodyReader.MAX_BODY_BYTES));
@@ -79,35 +79,32 @@ public final class EventRoutes {
   private record AuthorizedReader(Services services, Permissions permissions)
       implements GetEvents.EventReader {
     @Override
-    public ServiceResult<FetchResult> fetch(FetchRequest request) {
+    public FetchResult fetch(FetchRequest request) {
       return services.fetchEvents(permissions).fetch(request);
     }
 
     @Override
-    public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
+    public PollResult poll(PollRequest request, WaitingClient client) {
       return services.pollEvents(permissions).poll(request, client);
     }
 
     @Override
-    public ServiceResult<TopicEvents> poll(TopicRequest request) throws InterruptedException {
+    public TopicEvents poll(TopicRequest request) throws InterruptedException {
       return services.pollTopic(permissions).poll(request);
     }
 
     @Override
-    public ServiceResult<EventStream> stream(TopicRequest request) {
-      return services
-          .pollTopic(permissions)
-          .open(request)
-          .map(services.streamEvents(permissions)::open);
+    public EventStream stream(TopicRequest request) {
+      return services.streamEvents(permissions).open(services.pollTopic(permissions).open(request));
     }
 
     @Override
-    public ServiceResult<EventStream> stream(FetchRequest request) {
+    public EventStream stream(FetchRequest request) {
       return services.streamEvents(permissions).open(request);
     }
 
     @Override
-    public ServiceResult<EventStream> stream(PollRequest request) {
+    public EventStream stream(PollRequest request) {
       return services.streamEvents(permissions).open(request);
     }
   }

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.service.consumer.offset.FailedEvents.MAX_ERROR_CHARS;
 
@@ -37,10 +36,9 @@ public final class FailureRoutes {
     if (error.codePointCount(0, error.length()) > MAX_ERROR_CHARS) {
       throw fields.invalid("error", "must have at most " + MAX_ERROR_CHARS + " characters");
     }
-    orProblem(
-        services
-            .failedEvents(request.permissions())
-            .report(consumerId, event, error, fields.text("cursor")));
+    services
+        .failedEvents(request.permissions())
+        .report(consumerId, event, error, fields.text("cursor"));
     return Reply.noContent();
   }
 
@@ -48,10 +46,9 @@ public final class FailureRoutes {
   private Reply skip(Request request) {
     Fields fields = request.fields(Set.of("cluster", "topic", "partition", "offset"));
     CommitResult result =
-        orProblem(
-            services
-                .failedEvents(request.permissions())
-                .skip(fields.text("cluster"), request.pathParameter(0), parsePosition(fields)));
+        services
+            .failedEvents(request.permissions())
+            .skip(fields.text("cluster"), request.pathParameter(0), parsePosition(fields));
     return Reply.json(
         200, new OffsetRoutes.CommitJson(result.consumerId(), result.group(), result.committed()));
   }

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
@@ -35,6 +34,6 @@ public final class FeatureRoutes {
     Fields fields = request.fields(Set.of("level"));
     int level =
         fields.integer("level", 0, Integer.MAX_VALUE).orElseThrow(() -> fields.missing("level"));
-    return Reply.json(200, orProblem(services.administerFeatures().upgrade(level)));
+    return Reply.json(200, services.administerFeatures().upgrade(level));
   }
 }

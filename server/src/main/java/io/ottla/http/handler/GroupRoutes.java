@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
@@ -111,18 +110,16 @@ public final class GroupRoutes {
     GroupFilter filter = fields.bool("all").orElse(false) ? GroupFilter.ALL : GroupFilter.IN_USE;
     if (SummaryView.isRequested(fields) || fields.has("topic")) {
       List<GroupSummary> groups =
-          orProblem(
-              services
-                  .summarizeGroups(request.permissions())
-                  .list(cluster, filter, fields.text("topic")));
+          services
+              .summarizeGroups(request.permissions())
+              .list(cluster, filter, fields.text("topic"));
       Page<GroupSummaryJson> page =
           requested
               .select(groups.stream(), group -> sortKey(group.summary()))
               .map(GroupSummaryJson::of);
       return Reply.json(200, new GroupSummaryListJson(page.items(), PAGING.nextCursor(page)));
     }
-    List<Summary> groups =
-        orProblem(services.describeGroups(request.permissions()).list(cluster, filter));
+    List<Summary> groups = services.describeGroups(request.permissions()).list(cluster, filter);
     Page<GroupEntryJson> page =
         requested.select(groups.stream(), GroupRoutes::sortKey).map(GroupEntryJson::of);
     return Reply.json(200, new GroupListJson(page.items(), PAGING.nextCursor(page)));
@@ -136,10 +133,7 @@ public final class GroupRoutes {
   private Reply describe(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     GroupDescription group =
-        orProblem(
-            services
-                .describeGroups(request.permissions())
-                .describe(cluster, request.pathParameter(0)));
+        services.describeGroups(request.permissions()).describe(cluster, request.pathParameter(0));
     MemoryReservation memory = request.memory().response();
     JsonBuffer body =
         JsonDocument.writeReserved(
@@ -159,8 +153,7 @@ public final class GroupRoutes {
   /** {@code DELETE /group/{name}}: deletes a consumer group that has no active members. */
   private Reply delete(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
-    orProblem(
-        services.deleteGroup(request.permissions()).delete(cluster, request.pathParameter(0)));
+    services.deleteGroup(request.permissions()).delete(cluster, request.pathParameter(0));
     return Reply.noContent();
   }
 }

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.http.codec.Fields;
@@ -80,7 +79,7 @@ public final class HistoryRoutes {
           .exception();
     }
     if (group.isPresent()) {
-      GroupHistory progress = orProblem(historyService.groupProgress(cluster, group.get()));
+      GroupHistory progress = historyService.groupProgress(cluster, group.get());
       return Reply.json(
           200,
           new LagJson(
@@ -91,10 +90,9 @@ public final class HistoryRoutes {
               progress.consumed()));
     }
     History<TrafficSample> traffic =
-        orProblem(
-            topic.isPresent()
-                ? historyService.topicTraffic(cluster, topic.get())
-                : historyService.clusterTraffic(cluster));
+        (topic.isPresent()
+            ? historyService.topicTraffic(cluster, topic.get())
+            : historyService.clusterTraffic(cluster));
     return Reply.json(200, TrafficJson.of(traffic));
   }
 }

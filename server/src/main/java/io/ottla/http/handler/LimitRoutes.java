@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
@@ -58,8 +57,7 @@ public final class LimitRoutes {
   /** {@code GET /limits}: reports each kind of state in each Raft group of a cluster. */
   private Reply describe(Request request) {
     Fields fields = request.fields(Set.of("cluster"));
-    DescribeLimits.LimitsReport report =
-        orProblem(services.describeLimits().describe(fields.text("cluster")));
+    DescribeLimits.LimitsReport report = services.describeLimits().describe(fields.text("cluster"));
     return Reply.json(
         200,
         new LimitsJson(

@@ -1,13 +1,11 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.admin.NodeDescription.NodeList;
 import java.util.List;
@@ -46,7 +44,7 @@ public final class NodeRoutes {
     var fields = request.fields(Set.of("lost", "execute"));
     Set<Integer> lost = Set.copyOf(fields.ids("lost"));
     boolean shouldExecute = fields.bool("execute").orElse(false);
-    return Reply.json(200, orProblem(services.recoverQuorum().recover(lost, shouldExecute)));
+    return Reply.json(200, services.recoverQuorum().recover(lost, shouldExecute));
   }
 
   /** {@code POST /cell/recover}: plans or starts the recovery of the cells without a majority. */
@@ -54,14 +52,14 @@ public final class NodeRoutes {
     var fields = request.fields(Set.of("lost", "execute"));
     Set<Integer> lost = Set.copyOf(fields.ids("lost"));
     boolean shouldExecute = fields.bool("execute").orElse(false);
-    return Reply.json(200, orProblem(services.recoverCells().recover(lost, shouldExecute)));
+    return Reply.json(200, services.recoverCells().recover(lost, shouldExecute));
   }
 
   /** {@code POST /node/{id}/replace}: replaces a lost node with one that is waiting to join. */
   private Reply replace(Request request) {
     Optional<String> peerAddress = request.fields(Set.of("peer")).text("peer");
     int id = nodeId(request);
-    return Reply.json(200, orProblem(services.administerNodes().replace(id, peerAddress)));
+    return Reply.json(200, services.administerNodes().replace(id, peerAddress));
   }
 
   /** {@code GET /node}: returns this node's view of all nodes in the deployment. */
@@ -73,7 +71,7 @@ public final class NodeRoutes {
   /** {@code POST /node/{id}/drain}: starts a drain, and returns the node list. */
   private Reply drain(Request request) {
     boolean isLost = request.fields(Set.of("lost")).bool("lost").orElse(false);
-    return Reply.json(200, orProblem(services.administerNodes().drain(nodeId(request), isLost)));
+    return Reply.json(200, services.administerNodes().drain(nodeId(request), isLost));
   }
 
   private static int nodeId(Request request) {
@@ -84,14 +82,13 @@ public final class NodeRoutes {
    * Returns a route that applies an operation to the node in the path and responds with the node
    * list.
    */
-  private static Route adminRoute(
-      String method, String path, IntFunction<ServiceResult<NodeList>> operation) {
+  private static Route adminRoute(String method, String path, IntFunction<NodeList> operation) {
     return Route.of(
             method,
             path,
             request -> {
               request.fields(Set.of());
-              return Reply.json(200, orProblem(operation.apply(nodeId(request))));
+              return Reply.json(200, operation.apply(nodeId(request)));
             })
         .requires(OPERATE);
   }

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
@@ -66,21 +65,16 @@ public final class OffsetRoutes {
         consumerId.isPresent()
             ? parseConsumerCommit(fields, consumerId.getAsLong())
             : parseReset(fields);
-    CommitResult result =
-        orProblem(services.commitOffsets(request.permissions()).commit(commitRequest));
+    CommitResult result = services.commitOffsets(request.permissions()).commit(commitRequest);
     return Reply.json(200, new CommitJson(result.consumerId(), result.group(), result.committed()));
   }
 
   /** {@code DELETE /offset}: deletes a group's committed offsets in one topic. */
   private Reply delete(Request request) {
     Fields fields = request.fields(Set.copyOf(GROUP_FIELDS));
-    orProblem(
-        services
-            .deleteOffsets(request.permissions())
-            .delete(
-                fields.text("cluster"),
-                fields.requiredText("group"),
-                fields.requiredText("topic")));
+    services
+        .deleteOffsets(request.permissions())
+        .delete(fields.text("cluster"), fields.requiredText("group"), fields.requiredText("topic"));
     return Reply.noContent();
   }
 
@@ -193,7 +187,7 @@ public final class OffsetRoutes {
     OffsetsRequest offsetsRequest =
         parseOffsetsRequest(request.fields(Set.of("consumer_id", "group", "topic", "cluster")));
     return Reply.json(
-        200, orProblem(services.describeOffsets(request.permissions()).describe(offsetsRequest)));
+        200, services.describeOffsets(request.permissions()).describe(offsetsRequest));
   }
 
   private static OffsetsRequest parseOffsetsRequest(Fields fields) {

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
 import io.ottla.http.codec.Fields;
@@ -73,8 +72,7 @@ public final class ProblemRoutes {
     }
     var scope = new ProblemScope(fields.text("cluster"), parseType(fields), fields.text("name"));
     ProblemList list =
-        orProblem(
-            services.describeProblems(request.permissions()).list(scope, securityWarnings.get()));
+        services.describeProblems(request.permissions()).list(scope, securityWarnings.get());
     return Reply.json(
         200,
         new ProblemListJson(

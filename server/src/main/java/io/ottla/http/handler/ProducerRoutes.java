@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 import static io.ottla.security.authorization.Action.PRODUCE;
@@ -49,10 +48,9 @@ public final class ProducerRoutes {
   private Reply register(Request request) {
     Fields fields = request.fields(Set.of("name", "cluster"));
     Producer producer =
-        orProblem(
-            services
-                .registerProducer(request.permissions())
-                .register(fields.text("cluster"), fields.requiredText("name")));
+        services
+            .registerProducer(request.permissions())
+            .register(fields.text("cluster"), fields.requiredText("name"));
     return Reply.json(201, new ProducerJson(producer.id(), producer.name()));
   }
 
@@ -76,10 +74,9 @@ public final class ProducerRoutes {
   private Reply list(Request request) {
     Fields fields = request.fields(Set.of("cluster", "name", "limit", "cursor"));
     Page<ProducerEntryJson> page =
-        orProblem(
-                services
-                    .describeProducers(request.permissions())
-                    .list(fields.text("cluster"), fields.text("name"), PAGING.parse(fields)))
+        services
+            .describeProducers(request.permissions())
+            .list(fields.text("cluster"), fields.text("name"), PAGING.parse(fields))
             .map(ProducerEntryJson::of);
     return Reply.json(200, new ProducerListJson(page.items(), PAGING.nextCursor(page)));
   }
@@ -96,8 +93,7 @@ public final class ProducerRoutes {
     Duration minIdle =
         Duration.ofMillis(fields.longInteger("idle_ms", 0, Long.MAX_VALUE).orElse(DEFAULT_IDLE_MS));
     int deleted =
-        orProblem(
-            services.deleteProducers().delete(fields.text("cluster"), new Owner(owner), minIdle));
+        services.deleteProducers().delete(fields.text("cluster"), new Owner(owner), minIdle);
     return Reply.json(200, new DeletedProducersJson(deleted));
   }
 }

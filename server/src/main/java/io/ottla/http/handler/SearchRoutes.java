@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.READ;
 
 import io.ottla.http.codec.EventJson;
@@ -43,7 +42,7 @@ public final class SearchRoutes {
     Fields fields = request.fields(SearchQuery.FIELDS);
     SearchRequest searchRequest = SearchQuery.parse(request, fields);
     return Reply.json(
-        200, toJson(orProblem(services.searchEvents(request.permissions()).search(searchRequest))));
+        200, toJson(services.searchEvents(request.permissions()).search(searchRequest)));
   }
 
   private static JsonBuffer toJson(SearchResult result) {
@@ -117,7 +116,7 @@ public final class SearchRoutes {
           fields.partition(),
           filter,
           fields.hasPlainTextKey(),
-          orProblem(fields.filter()),
+          fields.filter(),
           filterHash(fields, since, until),
           Paging.parseLimit(fields),
           fields.text("cursor"),

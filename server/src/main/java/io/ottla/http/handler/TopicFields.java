@@ -80,10 +80,11 @@ final class TopicFields {
   static ConfigChange configChange(Fields fields) {
     UnaryOperator<TopicConfig> typedFields = typedFields(fields);
     Map<String, Optional<String>> configs = fields.scalars(TopicSettings.FIELD);
-    return current ->
-        applyConfigs(configs, current)
-            .map(typedFields)
-            .then(config -> requireOverrides(configs, current, config));
+    return current -> {
+      TopicConfig config =
+          ServiceResult.of(() -> applyConfigs(configs, current)).map(typedFields).orThrow();
+      return requireOverrides(configs, current, config);
+    };
   }
 
   private static UnaryOperator<TopicConfig> typedFields(Fields fields) {
@@ -116,7 +117,7 @@ final class TopicFields {
             .withDeclaredReplicas(replicas.orElse(config.declaredReplicas()));
   }
 
-  private static ServiceResult<TopicConfig> applyConfigs(
+  private static TopicConfig applyConfigs(
       Map<String, Optional<String>> configs, TopicConfig current) {
     ServiceResult<TopicConfig> result = ServiceResult.ok(current);
     for (Map.Entry<String, Optional<String>> entry : configs.entrySet()) {
@@ -126,14 +127,14 @@ final class TopicFields {
           result.then(
               config ->
                   value.isPresent()
-                      ? TopicSettings.set(config, name, value.get())
-                      : TopicSettings.find(name).map(config::without));
+                      ? ServiceResult.of(() -> TopicSettings.set(config, name, value.get()))
+                      : ServiceResult.of(() -> TopicSettings.find(name)).map(config::without));
     }
-    return result;
+    return result.orThrow();
   }
 
   /** Fails if a typed field has replaced an override that the same request has changed. */
-  private static ServiceResult<TopicConfig> requireOverrides(
+  private static TopicConfig requireOverrides(
       Map<String, Optional<String>> configs, TopicConfig before, TopicConfig config) {
     Map<String, String> previous = before.overridesByName();
     Map<String, String> stored = config.overridesByName();
@@ -146,7 +147,7 @@ final class TopicFields {
             entry.getKey(), "contradicts the field for the same setting: remove one of them");
       }
     }
-    return ServiceResult.ok(config);
+    return config;
   }
 
   /** Returns the number of bytes to retain: at least 1, or -1 for unlimited. */

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
@@ -87,7 +86,7 @@ public final class TopicRoutes {
     String name = fields.requiredText("name");
     try {
       return Reply.json(
-          201, TopicJson.of(orProblem(services.topics().create(parseTopicRequest(fields, name)))));
+          201, TopicJson.of(services.topics().create(parseTopicRequest(fields, name))));
     } catch (ServiceException e) {
       if (e.code() != ErrorCode.TOPIC_EXISTS) {
         RejectedCreations.log(name, e.error().detail());
@@ -110,8 +109,7 @@ public final class TopicRoutes {
     PageRequest requested = PAGING.parse(fields);
     Optional<String> cluster = fields.text("cluster");
     if (SummaryView.isRequested(fields)) {
-      List<TopicSummary> topics =
-          orProblem(services.summarizeTopics(request.permissions()).list(cluster));
+      List<TopicSummary> topics = services.summarizeTopics(request.permissions()).list(cluster);
       Page<TopicSummaryJson> page =
           requested
               .select(
@@ -121,8 +119,7 @@ public final class TopicRoutes {
       return Reply.json(200, new TopicSummaryListJson(page.items(), PAGING.nextCursor(page)));
     }
     Page<TopicJson> page =
-        orProblem(services.describeTopics(request.permissions()).list(cluster, requested))
-            .map(TopicJson::of);
+        services.describeTopics(request.permissions()).list(cluster, requested).map(TopicJson::of);
     return Reply.json(200, new TopicListJson(page.items(), PAGING.nextCursor(page)));
   }
 
@@ -130,7 +127,7 @@ public final class TopicRoutes {
   private Reply describe(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     DescribeTopics topics = services.describeTopics(request.permissions());
-    TopicDescription topic = orProblem(topics.describe(cluster, request.pathParameter(0)));
+    TopicDescription topic = topics.describe(cluster, request.pathParameter(0));
     return Reply.json(
         200,
         TopicJson.detailed(
@@ -152,8 +149,7 @@ public final class TopicRoutes {
             fields.startFrom("since").orElse(new StartFrom.Earliest()),
             fields.startFrom("until").orElse(new StartFrom.Latest()),
             fields.integer("buckets", 1, MAX_BUCKETS).orElse(DEFAULT_BUCKETS));
-    Volume volume =
-        orProblem(services.describeVolume(request.permissions()).describe(volumeRequest));
+    Volume volume = services.describeVolume(request.permissions()).describe(volumeRequest);
     return Reply.json(
         200,
         new VolumeJson(
@@ -180,8 +176,7 @@ public final class TopicRoutes {
   private Reply rejections(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     SchemaRejections.Summary summary =
-        orProblem(
-            services.describeRejections(request.permissions(), cluster, request.pathParameter(0)));
+        services.describeRejections(request.permissions(), cluster, request.pathParameter(0));
     return Reply.json(
         200,
         new RejectedValuesJson(
@@ -196,8 +191,7 @@ public final class TopicRoutes {
     Fields fields = request.fields(ALTER_FIELDS);
     var topicRequest = parseTopicRequest(fields, request.pathParameter(0));
     boolean isForced = fields.bool("force").orElse(false);
-    return Reply.json(
-        200, TopicJson.of(orProblem(services.topics().alter(topicRequest, isForced))));
+    return Reply.json(200, TopicJson.of(services.topics().alter(topicRequest, isForced)));
   }
 
   record TrimResultJson(String topic, List<TrimmedPartition> partitions) {}
@@ -220,15 +214,14 @@ public final class TopicRoutes {
     boolean isForced = fields.bool("force").orElse(false);
     var trimRequest =
         new TrimTopic.TrimRequest(fields.text("cluster"), topic, partition, before, isForced);
-    return Reply.json(
-        200, new TrimResultJson(topic, orProblem(services.trimTopic().trim(trimRequest))));
+    return Reply.json(200, new TrimResultJson(topic, services.trimTopic().trim(trimRequest)));
   }
 
   /** {@code DELETE /topic/{name}}: deletes a topic and its records. */
   private Reply delete(Request request) {
     Fields fields = request.fields(Set.of("cluster", "force"));
     boolean isForced = fields.bool("force").orElse(false);
-    orProblem(services.topics().delete(fields.text("cluster"), request.pathParameter(0), isForced));
+    services.topics().delete(fields.text("cluster"), request.pathParameter(0), isForced);
     return Reply.noContent();
   }
 

@@ -1,6 +1,5 @@
 package io.ottla.http.handler;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
@@ -135,7 +134,7 @@ public final class TransactionRoutes {
             key,
             Duration.ofMillis(fields.integer("timeout_ms", 1, 60_000).orElse(10_000)));
     CommittedTransaction result =
-        switch (execute(request, fields, transaction)) {
+        switch (ServiceResult.of(() -> execute(request, fields, transaction))) {
           case ServiceResult.Ok<CommittedTransaction>(var committed) -> committed;
           case ServiceResult.Rejected<CommittedTransaction>(ServiceError error) ->
               throw (error.mayHaveAppended() ? error : error.notAppended()).exception();
@@ -159,7 +158,7 @@ public final class TransactionRoutes {
         .toList();
   }
 
-  private ServiceResult<CommittedTransaction> execute(
+  private CommittedTransaction execute(
       Request request, Fields fields, TransactionRequest transaction) {
     Permissions permissions = request.permissions();
     PublishAndCommit service = services.publishAndCommit(permissions, request.memory().request());
@@ -170,11 +169,12 @@ public final class TransactionRoutes {
         throw fields.invalid("accept", "cannot be combined with an offset commit");
       }
       List<Lease> leases = parseLeases(fields);
-      return services
-          .queues(permissions, CONSUME)
-          .find(transaction.cluster(), fields.requiredText("queue"))
-          .then(ServedQueue::requireNotWebhook)
-          .then(queue -> service.accept(transaction, queue, leases));
+      ServedQueue queue =
+          services
+              .queues(permissions, CONSUME)
+              .find(transaction.cluster(), fields.requiredText("queue"))
+              .requireNotWebhook();
+      return service.accept(transaction, queue, leases).orThrow();
     }
     if (commitsOffsets) {
       var offsetCommit =
@@ -186,7 +186,7 @@ public final class TransactionRoutes {
       if (offsetCommit instanceof CommitRequest.Position) {
         throw fields.missing("cursor");
       }
-      return service.commit(transaction, offsetCommit);
+      return service.commit(transaction, offsetCommit).orThrow();
     }
     if (transaction.events().isEmpty()) {
       throw fields.invalid(
@@ -194,7 +194,7 @@ public final class TransactionRoutes {
           "must contain at least one event, unless the transaction commits offsets or"
               + " accepts leases");
     }
-    return service.publish(transaction);
+    return service.publish(transaction).orThrow();
   }
 
   private static List<Lease> parseLeases(Fields fields) {
@@ -230,8 +230,9 @@ public final class TransactionRoutes {
     for (ServingCluster cluster :
         clusterName.isEmpty()
             ? service.resolver().clusters()
-            : List.of(orProblem(service.resolver().cluster(clusterName)))) {
-      orProblem(service.list(cluster))
+            : List.of(service.resolver().cluster(clusterName))) {
+      service
+          .list(cluster)
           .forEach(
               transaction ->
                   transactions.add(
@@ -251,13 +252,11 @@ public final class TransactionRoutes {
 
   private Reply abort(Request request) {
     ServingCluster cluster =
-        orProblem(
-            services
-                .describeTransactions(request.permissions())
-                .resolver()
-                .cluster(request.fields(Set.of("cluster")).text("cluster")));
-    orProblem(
-        services.kafkaTransactions(request.permissions()).abort(cluster, request.pathParameter(0)));
+        services
+            .describeTransactions(request.permissions())
+            .resolver()
+            .cluster(request.fields(Set.of("cluster")).text("cluster"));
+    services.kafkaTransactions(request.permissions()).abort(cluster, request.pathParameter(0));
     return Reply.noContent();
   }
 
@@ -274,15 +273,11 @@ public final class TransactionRoutes {
     }
     long minIdleMs = fields.longInteger("idle_ms", 0, Long.MAX_VALUE).orElse(0);
     ServingCluster cluster =
-        orProblem(
-            services
-                .describeTransactions(request.permissions())
-                .resolver()
-                .cluster(fields.text("cluster")));
-    orProblem(
         services
-            .kafkaTransactions(request.permissions())
-            .deleteIds(cluster, name, isPrefix, minIdleMs));
+            .describeTransactions(request.permissions())
+            .resolver()
+            .cluster(fields.text("cluster"));
+    services.kafkaTransactions(request.permissions()).deleteIds(cluster, name, isPrefix, minIdleMs);
     return Reply.noContent();
   }
 }

@@ -2,6 +2,7 @@ package io.ottla.security.audit;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import java.util.LinkedHashMap;
@@ -86,9 +87,54 @@ public final class AuditedOperation {
     return this;
   }
 
+  /** Performs the operation, logs its success or its rejection, and returns its result. */
+  public <T, E extends Exception> T call(ServiceResult.Call<T, E> operation) throws E {
+    T result = auditRejection(operation);
+    succeed();
+    return result;
+  }
+
+  /** Like {@link #call}, for an operation without a result. */
+  public <E extends Exception> void run(ServiceResult.VoidCall<E> operation) throws E {
+    try {
+      operation.call();
+    } catch (ServiceException e) {
+      throw reject(e.error());
+    }
+    succeed();
+  }
+
+  /** Like {@link #call}, for a check that precedes another operation: logs only a rejection. */
+  public <T, E extends Exception> T precheck(ServiceResult.Call<T, E> check) throws E {
+    T result = auditRejection(check);
+    cancel();
+    return result;
+  }
+
+  private <T, E extends Exception> T auditRejection(ServiceResult.Call<T, E> call) throws E {
+    try {
+      return call.call();
+    } catch (ServiceException e) {
+      throw reject(e.error());
+    }
+  }
+
   /**
-   * Logs the operation, and returns its result. If the request must be forwarded, nothing is
-   * logged, because the other node performs the operation.
+   * Logs the operation as rejected, and returns the exception to throw. If the request must be
+   * forwarded, nothing is logged, because the other node performs the operation.
+   */
+  public ServiceException reject(ServiceError error) {
+    if (error.requiresForwarding()) {
+      cancel();
+    } else {
+      fail(error.code());
+    }
+    return error.exception();
+  }
+
+  /**
+   * For code that still chains results. Logs the operation, and returns its result. If the request
+   * must be forwarded, nothing is logged, because the other node performs the operation.
    */
   public <T> ServiceResult<T> end(ServiceResult<T> result) {
     switch (result) {

@@ -268,7 +268,7 @@ final class ConfigurationValidator {
                 configuration.errorMessage(
                     Settings.FILTERS,
                     "has a name that is not 1 to 64 letters, digits, _ and -: " + name));
-          } else if (Filter.compileForGrant(text)
+          } else if (ServiceResult.of(() -> Filter.compileForGrant(text))
               instanceof ServiceResult.Rejected<Filter>(var error)) {
             errors.add(
                 configuration.errorMessage(

@@ -3,7 +3,7 @@ package io.ottla.service.admin;
 import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import java.util.ArrayList;
@@ -59,18 +59,18 @@ public final class AdministerFeatures {
    * @return the new state, or {@code INVALID_FEATURE_LEVEL} if the level is below the current one,
    *     or if a node is unreachable or does not support it
    */
-  public ServiceResult<Features> upgrade(int level) {
+  public Features upgrade(int level) {
     var audit = AuditedOperation.begin(OperationType.FEATURE_UPGRADE, "").with("level", level);
-    return audit.end(raiseLevel(level));
+    return audit.call(() -> raiseLevel(level));
   }
 
-  private ServiceResult<Features> raiseLevel(int level) {
+  private Features raiseLevel(int level) {
     Features current = describe();
     if (level == current.level()) {
-      return ServiceResult.ok(current);
+      return current;
     }
     if (level < current.level()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.INVALID_FEATURE_LEVEL,
           "the feature level is %s, and cannot be lowered".formatted(current.level()));
     }
@@ -85,11 +85,12 @@ public final class AdministerFeatures {
       }
     }
     if (!problems.isEmpty()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.INVALID_FEATURE_LEVEL,
           "all nodes must support feature level %s: %s"
               .formatted(level, String.join("; ", problems)));
     }
-    return deployment.raiseFeatureLevel(level).then(_ -> ServiceResult.ok(describe()));
+    deployment.raiseFeatureLevel(level);
+    return describe();
   }
 }

@@ -17,6 +17,7 @@ import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.placement.VoterMove;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -202,24 +203,23 @@ public final class AdministerNodes {
    * @return the updated node list, or an error such as {@code NODE_IN_USE} if the node is still
    *     reachable
    */
-  public ServiceResult<NodeList> replace(int id, Optional<String> peerAddress) {
+  public NodeList replace(int id, Optional<String> peerAddress) {
     var audit =
         AuditedOperation.begin(OperationType.NODE_REPLACE, Integer.toString(id))
             .with("peer", peerAddress);
-    return audit.end(
-        requireNode(id, "replace")
-            .then(
-                nodes ->
-                    nodes.members().addressOf(id).isPresent()
-                        ? ServiceResult.rejected(
-                            ErrorCode.NODE_IN_USE,
-                            "node "
-                                + id
-                                + " is still reachable and cannot be replaced: stop it first")
-                        : commit(
-                            nodes,
-                            () -> nodes.controllerClient().replaceNode(id, peerAddress),
-                            ErrorCode.NOT_ENOUGH_NODES)));
+    return audit.call(
+        () -> {
+          Nodes nodes = requireNode(id, "replace");
+          if (nodes.members().addressOf(id).isPresent()) {
+            throw new ServiceException(
+                ErrorCode.NODE_IN_USE,
+                "node " + id + " is still reachable and cannot be replaced: stop it first");
+          }
+          return commit(
+              nodes,
+              () -> nodes.controllerClient().replaceNode(id, peerAddress),
+              ErrorCode.NOT_ENOUGH_NODES);
+        });
   }
 
   /**
@@ -230,15 +230,19 @@ public final class AdministerNodes {
    * @return the updated node list; {@code NOT_ENOUGH_NODES} if fewer than three nodes would remain,
    *     or {@code NODE_IN_USE} if a node that is declared lost is reachable
    */
-  public ServiceResult<NodeList> drain(int id, boolean isLost) {
+  public NodeList drain(int id, boolean isLost) {
     var audit =
         AuditedOperation.begin(OperationType.NODE_DRAIN, Integer.toString(id)).with("lost", isLost);
-    return audit.end(requireNode(id, "drain").then(nodes -> drain(nodes, id, isLost)));
+    return audit.call(
+        () -> {
+          Nodes nodes = requireNode(id, "drain");
+          return drain(nodes, id, isLost);
+        });
   }
 
-  private static ServiceResult<NodeList> drain(Nodes nodes, int id, boolean isLost) {
+  private static NodeList drain(Nodes nodes, int id, boolean isLost) {
     if (isLost && nodes.members().addressOf(id).isPresent()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.NODE_IN_USE,
           "node "
               + id
@@ -248,7 +252,7 @@ public final class AdministerNodes {
     List<Integer> others = nodes.members().ids().stream().filter(other -> other != id).toList();
     long remainingNodes = others.stream().filter(other -> !draining.contains(other)).count();
     if (remainingNodes < ClusterLayout.CELL_BROKERS) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.NOT_ENOUGH_NODES,
           "three nodes are required, but only %s would remain: %s%s"
               .formatted(
@@ -263,29 +267,33 @@ public final class AdministerNodes {
   }
 
   /** Makes a draining node eligible for brokers again, and returns the updated node list. */
-  public ServiceResult<NodeList> cancelDrain(int id) {
+  public NodeList cancelDrain(int id) {
     var audit = AuditedOperation.begin(OperationType.NODE_CANCEL_DRAIN, Integer.toString(id));
     var command = new TopologyCommand.DrainNode(id, false);
-    return audit.end(
-        requireNode(id, "drain")
-            .then(nodes -> changeTopology(nodes, command, ErrorCode.NODE_NOT_FOUND)));
+    return audit.call(
+        () -> {
+          Nodes nodes = requireNode(id, "drain");
+          return changeTopology(nodes, command, ErrorCode.NODE_NOT_FOUND);
+        });
   }
 
   /** Removes a drained node from the deployment, and returns the updated node list. */
-  public ServiceResult<NodeList> remove(int id) {
+  public NodeList remove(int id) {
     var audit = AuditedOperation.begin(OperationType.NODE_REMOVE, Integer.toString(id));
     var command = new TopologyCommand.RemoveNode(id);
-    return audit.end(
-        requireNode(id, "remove")
-            .then(nodes -> changeTopology(nodes, command, ErrorCode.NODE_IN_USE)));
+    return audit.call(
+        () -> {
+          Nodes nodes = requireNode(id, "remove");
+          return changeTopology(nodes, command, ErrorCode.NODE_IN_USE);
+        });
   }
 
-  private static ServiceResult<NodeList> changeTopology(
+  private static NodeList changeTopology(
       Nodes nodes, TopologyCommand command, ErrorCode rejectionCode) {
     return commit(nodes, () -> nodes.controllerClient().changeTopology(command), rejectionCode);
   }
 
-  private ServiceResult<Nodes> requireNode(int id, String verb) {
+  private Nodes requireNode(int id, String verb) {
     return deployment
         .nodes()
         .filter(nodes -> nodes.members().ids().contains(id))
@@ -294,25 +302,25 @@ public final class AdministerNodes {
             () ->
                 ServiceResult.rejected(
                     ErrorCode.NODE_NOT_FOUND,
-                    "this deployment has no node %d to %s".formatted(id, verb)));
+                    "this deployment has no node %d to %s".formatted(id, verb)))
+        .orThrow();
   }
 
   private interface NodeChange {
     void submit() throws IOException, InterruptedException;
   }
 
-  private static ServiceResult<NodeList> commit(
-      Nodes nodes, NodeChange change, ErrorCode rejectionCode) {
+  private static NodeList commit(Nodes nodes, NodeChange change, ErrorCode rejectionCode) {
     try {
       change.submit();
-      return ServiceResult.ok(describe(nodes));
+      return describe(nodes);
     } catch (CommandRejectedException e) {
-      return ServiceResult.rejected(rejectionCode, e.getMessage());
+      throw new ServiceException(rejectionCode, e.getMessage());
     } catch (IOException e) {
-      return ServiceResult.rejected(ErrorCode.NOT_COMMITTED, e.getMessage());
+      throw new ServiceException(ErrorCode.NOT_COMMITTED, e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+      throw new ServiceException(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 }

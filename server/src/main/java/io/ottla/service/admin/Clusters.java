@@ -12,6 +12,7 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -52,13 +53,10 @@ public final class Clusters {
       OptionalInt kafkaPort) {}
 
   /** Creates a cluster atomically, and waits for its Kafka ports to open. */
-  public ServiceResult<ClusterDescription> create(NewCluster request) {
-    return create(request, OptionalInt.empty())
-        .then(
-            cluster -> {
-              cluster.locator().awaitPorts();
-              return ServiceResult.ok(ClusterDescriptions.of(cluster));
-            });
+  public ClusterDescription create(NewCluster request) {
+    Cluster cluster = create(request, OptionalInt.empty());
+    cluster.locator().awaitPorts();
+    return ClusterDescriptions.of(cluster);
   }
 
   /**
@@ -67,14 +65,13 @@ public final class Clusters {
    * @param originalNumber the cluster's original number if it is being restored from a backup,
    *     otherwise empty
    */
-  public ServiceResult<Cluster> create(NewCluster request, OptionalInt originalNumber) {
+  public Cluster create(NewCluster request, OptionalInt originalNumber) {
     var audit =
         AuditedOperation.begin(OperationType.CLUSTER_CREATE, request.name()).in(request.name());
-    return audit.end(create(request, originalNumber, audit));
+    return audit.call(() -> create(request, originalNumber, audit));
   }
 
-  private ServiceResult<Cluster> create(
-      NewCluster request, OptionalInt originalNumber, AuditedOperation audit) {
+  private Cluster create(NewCluster request, OptionalInt originalNumber, AuditedOperation audit) {
     int brokers = request.numBrokers().orElse(deployment.defaultBrokers());
     int maxPartitions = deployment.settings().maxTopicPartitions();
     int partitions = request.partitions().orElse(deployment.defaultPartitions());
@@ -85,12 +82,8 @@ public final class Clusters {
     if (brokers < 1 || brokers > deployment.maxBrokers()) {
       return invalid("num_brokers", "num_brokers must be between 1 and " + deployment.maxBrokers());
     }
-    Optional<ServiceError> topicDefaultsError =
-        TopicRules.validatePartitions(partitions, maxPartitions)
-            .or(() -> TopicRules.validateRetention(retentionHours));
-    if (topicDefaultsError.isPresent()) {
-      return ServiceResult.rejected(topicDefaultsError.get());
-    }
+    TopicRules.validatePartitions(partitions, maxPartitions);
+    TopicRules.validateRetention(retentionHours);
     String logDirectory =
         request.logDirectory().map(LogDirectories::normalize).orElse(request.name());
     audit
@@ -110,8 +103,8 @@ public final class Clusters {
             request.kafkaPort()));
   }
 
-  private static ServiceResult<Cluster> invalid(String field, String detail) {
-    return ServiceResult.rejected(ServiceError.invalid(field, detail));
+  private static Cluster invalid(String field, String detail) {
+    throw ServiceError.invalid(field, detail).exception();
   }
 
   /**
@@ -120,19 +113,17 @@ public final class Clusters {
    * @param kafkaPort the first Kafka port, or a special value defined by {@link KafkaPorts}; empty
    *     to leave it unchanged
    */
-  public ServiceResult<ClusterDescription> alter(String cluster, OptionalInt kafkaPort) {
+  public ClusterDescription alter(String cluster, OptionalInt kafkaPort) {
     var audit =
         AuditedOperation.begin(OperationType.CLUSTER_ALTER, cluster)
             .in(cluster)
             .with("kafka_port", kafkaPort);
-    return audit.end(
-        deployment
-            .alterCluster(cluster, kafkaPort)
-            .then(
-                altered -> {
-                  altered.locator().awaitPorts();
-                  return ServiceResult.ok(ClusterDescriptions.of(altered));
-                }));
+    return audit.call(
+        () -> {
+          Cluster altered = deployment.alterCluster(cluster, kafkaPort);
+          altered.locator().awaitPorts();
+          return ClusterDescriptions.of(altered);
+        });
   }
 
   /**
@@ -141,20 +132,19 @@ public final class Clusters {
    * @param brokers the new number of brokers, which must be a multiple of the current number
    * @param allowsShorterIdWindow whether to proceed even if event ids could be evicted
    */
-  public ServiceResult<ClusterDescription> split(
-      String cluster, int brokers, boolean allowsShorterIdWindow) {
+  public ClusterDescription split(String cluster, int brokers, boolean allowsShorterIdWindow) {
     var audit =
         AuditedOperation.begin(OperationType.CLUSTER_SPLIT, cluster)
             .in(cluster)
             .with("num_brokers", brokers)
             .with("allow_shorter_id_window", allowsShorterIdWindow);
-    return audit.end(
-        deployment
-            .resolveCluster(Optional.of(cluster))
-            .then(
-                resolved ->
-                    SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment))
-            .map(expanded -> ClusterDescriptions.of(expanded)));
+    return audit.call(
+        () -> {
+          Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
+          Cluster expanded =
+              SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment);
+          return ClusterDescriptions.of(expanded);
+        });
   }
 
   /**
@@ -162,24 +152,34 @@ public final class Clusters {
    *
    * @param isForced see {@link QueueLosses#check}. The jobs of an offline cluster are not checked
    */
-  public ServiceResult<Done> delete(String name, boolean isForced) {
+  public void delete(String name, boolean isForced) {
     var audit = AuditedOperation.begin(OperationType.CLUSTER_DELETE, name).in(name);
-    Supplier<ServiceResult<Done>> deletion = () -> deployment.deleteCluster(name);
-    return audit.end(
-        deployment
-            .resolveCluster(Optional.of(name))
-            .toOptional()
-            .map(QueueLosses::ofClusterDeletion)
-            .map(losses -> losses.check(isForced).then(_ -> losses.logClusterDeletion(deletion)))
-            .orElseGet(deletion));
+    Supplier<ServiceResult<Done>> deletion =
+        () -> ServiceResult.ofVoid(() -> deployment.deleteCluster(name));
+    audit.run(
+        () ->
+            ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name)))
+                .toOptional()
+                .map(QueueLosses::ofClusterDeletion)
+                .map(
+                    losses ->
+                        ServiceResult.ofVoid(() -> losses.check(isForced))
+                            .then(
+                                _ ->
+                                    ServiceResult.ofVoid(
+                                        () ->
+                                            losses.logClusterDeletion(
+                                                () -> deletion.get().orThrow()))))
+                .orElseGet(deletion)
+                .orThrow());
   }
 
   /** Deletes an offline cluster that is selected by its log directory. */
-  public ServiceResult<Done> deleteOffline(String logDirectory) {
+  public void deleteOffline(String logDirectory) {
     var audit =
         AuditedOperation.begin(OperationType.CLUSTER_DELETE, "")
             .with("log_directory", logDirectory);
-    return audit.end(deployment.deleteOfflineCluster(LogDirectories.normalize(logDirectory)));
+    audit.run(() -> deployment.deleteOfflineCluster(LogDirectories.normalize(logDirectory)));
   }
 
   /** The ways to stop a broker. */
@@ -191,44 +191,38 @@ public final class Clusters {
   }
 
   /** Stops a broker; has no effect on a stopped one. */
-  public ServiceResult<BrokerDescription> stopBroker(String cluster, int brokerId, StopMode mode) {
+  public BrokerDescription stopBroker(String cluster, int brokerId, StopMode mode) {
     var audit =
         AuditedOperation.begin(OperationType.BROKER_STOP, Integer.toString(brokerId))
             .in(cluster)
             .with("mode", mode.name().toLowerCase(Locale.ROOT));
-    return audit.end(
-        controlBroker(
-            cluster,
-            brokerId,
-            switch (mode) {
-              case CLEAN -> BrokerAction.STOP;
-              case CRASH -> BrokerAction.CRASH;
-            }));
+    return audit.call(
+        () -> {
+          return controlBroker(
+              cluster,
+              brokerId,
+              switch (mode) {
+                case CLEAN -> BrokerAction.STOP;
+                case CRASH -> BrokerAction.CRASH;
+              });
+        });
   }
 
   /**
    * Starts a broker; has no effect on a running one. The broker then catches up or is rebuilt
    * automatically.
    */
-  public ServiceResult<BrokerDescription> startBroker(String cluster, int brokerId) {
+  public BrokerDescription startBroker(String cluster, int brokerId) {
     var audit =
         AuditedOperation.begin(OperationType.BROKER_START, Integer.toString(brokerId)).in(cluster);
-    return audit.end(controlBroker(cluster, brokerId, BrokerAction.START));
+    return audit.call(() -> controlBroker(cluster, brokerId, BrokerAction.START));
   }
 
-  private ServiceResult<BrokerDescription> controlBroker(
-      String cluster, int brokerId, BrokerAction action) {
-    return findBroker(cluster, brokerId)
-        .then(
-            resolved ->
-                resolved
-                    .cluster
-                    .locator()
-                    .startOrStop(resolved.broker, action)
-                    .map(
-                        _ ->
-                            ClusterDescriptions.describeBroker(
-                                resolved.cluster, resolved.broker, stateAfter(resolved, action))));
+  private BrokerDescription controlBroker(String cluster, int brokerId, BrokerAction action) {
+    ResolvedBroker resolved = findBroker(cluster, brokerId);
+    resolved.cluster.locator().startOrStop(resolved.broker, action);
+    return ClusterDescriptions.describeBroker(
+        resolved.cluster, resolved.broker, stateAfter(resolved, action));
   }
 
   /**
@@ -244,18 +238,17 @@ public final class Clusters {
 
   private record ResolvedBroker(Cluster cluster, Broker broker) {}
 
-  private ServiceResult<ResolvedBroker> findBroker(String cluster, int brokerId) {
-    return deployment
-        .resolveCluster(Optional.of(cluster))
-        .then(resolved -> findBroker(resolved, brokerId));
+  private ResolvedBroker findBroker(String cluster, int brokerId) {
+    Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
+    return findBroker(resolved, brokerId);
   }
 
-  private static ServiceResult<ResolvedBroker> findBroker(Cluster cluster, int brokerId) {
+  private static ResolvedBroker findBroker(Cluster cluster, int brokerId) {
     var broker = cluster.broker(brokerId);
     if (broker.isEmpty()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BROKER_NOT_FOUND, "cluster " + cluster.name() + " has no broker " + brokerId);
     }
-    return ServiceResult.ok(new ResolvedBroker(cluster, broker.get()));
+    return new ResolvedBroker(cluster, broker.get());
   }
 }

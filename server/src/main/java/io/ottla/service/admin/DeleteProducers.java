@@ -23,19 +23,19 @@ public final class DeleteProducers {
    * @param cluster empty for the default cluster
    * @return the number of HTTP producers that were deleted
    */
-  public ServiceResult<Integer> delete(Optional<String> cluster, Owner owner, Duration minIdle) {
+  public Integer delete(Optional<String> cluster, Owner owner, Duration minIdle) {
     var audit =
         AuditedOperation.begin(OperationType.PRODUCER_DELETE, owner.id())
             .in(cluster)
             .with("idle_ms", minIdle.toMillis());
     ServiceResult<Integer> deleted =
-        deployment
-            .resolveCluster(cluster)
+        ServiceResult.of(() -> deployment.resolveCluster(cluster))
             .then(
                 found -> {
                   audit.in(found.name());
-                  return found.maintenance().producerExpiry().expireOwnedBy(owner, minIdle);
+                  return ServiceResult.of(
+                      () -> found.maintenance().producerExpiry().expireOwnedBy(owner, minIdle));
                 });
-    return audit.with("deleted", deleted.toOptional()).end(deleted);
+    return audit.with("deleted", deleted.toOptional()).call(() -> deleted.orThrow());
   }
 }

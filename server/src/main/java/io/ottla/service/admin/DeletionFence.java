@@ -56,12 +56,13 @@ final class DeletionFence {
   static DeletionFence set(Cluster cluster, Topic topic) {
     var fence = new DeletionFence(cluster, topic);
     fence.isComplete =
-        LeaderRetry.call(cluster, fence::attempt) instanceof ServiceResult.Ok<Done>
+        ServiceResult.ofVoid(() -> LeaderRetry.run(cluster, fence::attempt))
+                instanceof ServiceResult.Ok<Done>
             && Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), fence.deadlineNanos);
     return fence;
   }
 
-  private ServiceResult<Done> attempt() {
+  private void attempt() {
     Map<Integer, CompletableFuture<CommandResult>> pending = new HashMap<>();
     for (DataGroup group : cluster.dataGroups()) {
       CommandResult earlier = results.get(group.number());
@@ -70,7 +71,7 @@ final class DeletionFence {
       }
     }
     pending.forEach((group, result) -> results.put(group, result.join()));
-    return requireFenced(results.keySet());
+    requireFenced(results.keySet());
   }
 
   private CompletableFuture<CommandResult> submit(
@@ -87,27 +88,26 @@ final class DeletionFence {
   }
 
   /** Fails with a retriable error unless all partitions of the topic reject appends. */
-  ServiceResult<Done> requirePartitionsFenced() {
-    return requireFenced(topic.groupOfPartition());
+  void requirePartitionsFenced() {
+    requireFenced(topic.groupOfPartition());
   }
 
-  private ServiceResult<Done> requireFenced(Collection<Integer> groups) {
+  private void requireFenced(Collection<Integer> groups) {
     for (int group : groups) {
       CommandResult result = results.getOrDefault(group, TIMED_OUT);
       if (!result.equals(CommandResult.DONE)) {
-        return ServiceResult.rejected(
-            DataGroup.commandFailed(
-                ErrorCode.NO_LEADER, "data group " + group + " is unavailable", result));
+        throw DataGroup.commandFailed(
+                ErrorCode.NO_LEADER, "data group " + group + " is unavailable", result)
+            .exception();
       }
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   /** Counts what the topic contains, writes a restore point, and returns the command. Blocks. */
   DeleteTopic prepareCommand(QueueLosses losses) {
     DeleteTopic command =
         isComplete
-                && LeaderRetry.call(cluster, () -> countAll(losses))
+                && ServiceResult.of(() -> LeaderRetry.call(cluster, () -> countAll(losses)))
                     instanceof ServiceResult.Ok<DeleteTopic>(DeleteTopic complete)
             ? complete
             : new DeleteTopic(topic.id(), losses.countBySource(), List.of(), 0);
@@ -115,13 +115,10 @@ final class DeletionFence {
     return command;
   }
 
-  private ServiceResult<DeleteTopic> countAll(QueueLosses losses) {
-    return EndOffsets.of(cluster, topic)
-        .then(
-            endOffsets ->
-                losses
-                    .countAllBySource()
-                    .map(jobs -> new DeleteTopic(topic.id(), jobs, endOffsets, fencedUntilMs)));
+  private DeleteTopic countAll(QueueLosses losses) {
+    List<Long> endOffsets = EndOffsets.of(cluster, topic);
+    Map<Long, Long> jobs = losses.countAllBySource();
+    return new DeleteTopic(topic.id(), jobs, endOffsets, fencedUntilMs);
   }
 
   /** Lets the writes resume. Blocks. Where that fails, the fence ends by itself. */

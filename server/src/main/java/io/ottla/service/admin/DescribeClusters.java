@@ -39,7 +39,7 @@ public final class DescribeClusters {
   }
 
   /** Describes a cluster with its topics and quarantined directories. */
-  public ServiceResult<ClusterDescription> describe(String name) {
+  public ClusterDescription describe(String name) {
     return describe(
         name,
         cluster -> ClusterDescriptions.withTopics(cluster, quarantined(cluster), authorization));
@@ -49,7 +49,7 @@ public final class DescribeClusters {
    * Describes a cluster with its quarantined directories but without its topics, of which there may
    * be thousands.
    */
-  public ServiceResult<ClusterDescription> summarize(String name) {
+  public ClusterDescription summarize(String name) {
     return describe(name, cluster -> ClusterDescriptions.summary(cluster, quarantined(cluster)));
   }
 
@@ -57,13 +57,14 @@ public final class DescribeClusters {
     return QuarantineListing.of(cluster, deployment.nodes());
   }
 
-  private ServiceResult<ClusterDescription> describe(
+  private ClusterDescription describe(
       String name, Function<Cluster, ClusterDescription> describer) {
-    Optional<ServiceError> authorizationError = authorization.checkCluster(name);
-    return authorizationError.isPresent()
-        ? ServiceResult.rejected(authorizationError.get())
-        : deployment
-            .resolveCluster(Optional.of(name))
-            .then(cluster -> ServiceResult.ok(describer.apply(cluster)));
+    Optional<ServiceError> authorizationError =
+        ServiceResult.errorOf(() -> authorization.checkCluster(name));
+    if (authorizationError.isPresent()) {
+      throw authorizationError.get().exception();
+    }
+    Cluster cluster = deployment.resolveCluster(Optional.of(name));
+    return describer.apply(cluster);
   }
 }

@@ -3,8 +3,10 @@ package io.ottla.service.admin;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.AuthorizedTopicResolver;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.ResolvedTopic;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceError;
@@ -34,15 +36,17 @@ public final class DescribeTopics {
    * Describes a page of the authorized topics of the named cluster, or of all clusters if none is
    * named. They are ordered by cluster and topic name.
    */
-  public ServiceResult<Page<TopicDescription>> list(
-      Optional<String> clusterName, PageRequest page) {
+  public Page<TopicDescription> list(Optional<String> clusterName, PageRequest page) {
     if (clusterName.isEmpty()) {
-      return ServiceResult.ok(list(deployment.onlineClusters(), page));
+      return list(deployment.onlineClusters(), page);
     }
-    Optional<ServiceError> authorizationError = authorization.checkCluster(clusterName.get());
-    return authorizationError.isPresent()
-        ? ServiceResult.rejected(authorizationError.get())
-        : deployment.resolveCluster(clusterName).map(cluster -> list(List.of(cluster), page));
+    Optional<ServiceError> authorizationError =
+        ServiceResult.errorOf(() -> authorization.checkCluster(clusterName.get()));
+    if (authorizationError.isPresent()) {
+      throw authorizationError.get().exception();
+    }
+    Cluster cluster = deployment.resolveCluster(clusterName);
+    return list(List.of(cluster), page);
   }
 
   private Page<TopicDescription> list(List<Cluster> clusters, PageRequest page) {
@@ -66,19 +70,17 @@ public final class DescribeTopics {
   }
 
   /** Like {@link #list}, but describes all topics. */
-  public ServiceResult<List<TopicDescription>> describeAll(Optional<String> clusterName) {
-    return list(clusterName, PageRequest.first(Integer.MAX_VALUE)).map(Page::items);
+  public List<TopicDescription> describeAll(Optional<String> clusterName) {
+    return list(clusterName, PageRequest.first(Integer.MAX_VALUE)).items();
   }
 
   /** Describes a topic. If no cluster is named, it is the one that had the name first. */
-  public ServiceResult<TopicDescription> describe(Optional<String> clusterName, String name) {
-    return new AuthorizedTopicResolver(deployment, authorization)
-        .topic(clusterName, name)
-        .then(resolved -> deployment.resolveTopic(Optional.of(resolved.cluster().name()), name))
-        .then(
-            resolved ->
-                ServiceResult.ok(
-                    TopicDescriptions.of(resolved.cluster(), resolved.topic(), authorization)));
+  public TopicDescription describe(Optional<String> clusterName, String name) {
+    TopicResolver.TopicRef resolvedTmp0 =
+        new AuthorizedTopicResolver(deployment, authorization).topic(clusterName, name);
+    ResolvedTopic resolved =
+        deployment.resolveTopic(Optional.of(resolvedTmp0.cluster().name()), name);
+    return TopicDescriptions.of(resolved.cluster(), resolved.topic(), authorization);
   }
 
   /**
@@ -89,7 +91,9 @@ public final class DescribeTopics {
    */
   public OptionalLong idWindowMs(TopicDescription description) {
     Cluster cluster =
-        deployment.resolveCluster(Optional.of(description.cluster())).toOptional().orElse(null);
+        ServiceResult.of(() -> deployment.resolveCluster(Optional.of(description.cluster())))
+            .toOptional()
+            .orElse(null);
     Topic topic = cluster == null ? null : cluster.view().topic(description.topicId()).orElse(null);
     if (cluster == null || topic == null) {
       return OptionalLong.empty();
@@ -98,7 +102,8 @@ public final class DescribeTopics {
     var query = new LeaderQuery.ShortestIdWindow(topic.id(), nowMs);
     long shortestMs = topic.maxIdWindowMs(nowMs);
     for (int group : Set.copyOf(topic.groupOfPartition())) {
-      Optional<Long> windowMs = cluster.dataGroup(group).queryLeader(query).toOptional();
+      Optional<Long> windowMs =
+          ServiceResult.of(() -> cluster.dataGroup(group).queryLeader(query)).toOptional();
       if (windowMs.isEmpty()) {
         return OptionalLong.empty();
       }

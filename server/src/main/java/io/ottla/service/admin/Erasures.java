@@ -11,6 +11,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -71,57 +72,57 @@ public final class Erasures {
    * NOT_COMMITTED} it may have started. After any error of a forced request, jobs may have been
    * cancelled. A retry is harmless.
    */
-  public ServiceResult<ErasureStatus> start(ErasureRequest request) {
+  public ErasureStatus start(ErasureRequest request) {
     var audit =
         AuditedOperation.begin(OperationType.TOPIC_ERASE, request.topic())
             .in(request.cluster())
             .with("keys", request.keys().size())
             .with("force", Optional.of(true).filter(_ -> request.isForced()));
-    return audit.end(
-        resolve(request.cluster(), request.topic())
-            .then(found -> start(found.cluster(), found.topic(), request, audit)));
+    return audit.call(
+        () -> {
+          ResolvedTopic found = resolve(request.cluster(), request.topic());
+          return start(found.cluster(), found.topic(), request, audit);
+        });
   }
 
-  private ServiceResult<ResolvedTopic> resolve(Optional<String> cluster, String topic) {
-    return TopicRules.validateName(topic)
+  private ResolvedTopic resolve(Optional<String> cluster, String topic) {
+    return ServiceResult.errorOf(() -> TopicRules.validateName(topic))
         .map(ServiceResult::<ResolvedTopic>rejected)
-        .orElseGet(() -> deployment.resolveTopic(cluster, topic));
+        .orElseGet(() -> ServiceResult.of(() -> deployment.resolveTopic(cluster, topic)))
+        .orThrow();
   }
 
-  private static ServiceResult<ErasureStatus> start(
+  private static ErasureStatus start(
       Cluster cluster, Topic topic, ErasureRequest request, AuditedOperation audit) {
     audit.in(cluster.name());
     if (!cluster.awaitCurrentView()) {
-      return ServiceResult.rejected(cluster.staleViewError());
+      throw cluster.staleViewError().exception();
     }
     if (request.hasPlainTextKey()
-        && TextKeys.validate(cluster.view(), topic, "keys")
+        && ServiceResult.ofVoid(() -> TextKeys.validate(cluster.view(), topic, "keys"))
             instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      return ServiceResult.rejected(error);
+      throw error.exception();
     }
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     if (!Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), deadlineNanos)) {
-      return ServiceResult.rejected(
-          ServiceError.of(
-                  ErrorCode.NO_LEADER,
-                  "nothing was erased, because committed transactions may not have reached their"
-                      + " partitions: every data group needs a leader")
-              .retrySoon());
+      throw ServiceError.of(
+              ErrorCode.NO_LEADER,
+              "nothing was erased, because committed transactions may not have reached their"
+                  + " partitions: every data group needs a leader")
+          .retrySoon()
+          .exception();
     }
     KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
-    return LeaderRetry.call(cluster, () -> findBound(cluster, topic))
-        .then(bound -> removeJobs(cluster, topic, keys, bound, request.isForced(), audit))
-        .then(command -> submit(cluster, topic, command, audit))
-        .then(id -> describe(cluster, topic, id.toString()));
+    ErasureBound bound = LeaderRetry.call(cluster, () -> findBound(cluster, topic));
+    StartErasure command = removeJobs(cluster, topic, keys, bound, request.isForced(), audit);
+    UUID id = submit(cluster, topic, command, audit);
+    return describe(cluster, topic, id.toString());
   }
 
-  private static ServiceResult<ErasureBound> findBound(Cluster cluster, Topic topic) {
-    return Outboxes.of(cluster)
-        .lastParts()
-        .then(
-            parts ->
-                EndOffsets.withEpochs(cluster, topic)
-                    .map(partitions -> boundOf(partitions, parts)));
+  private static ErasureBound findBound(Cluster cluster, Topic topic) {
+    Map<Integer, PartSequence> parts = Outboxes.of(cluster).lastParts();
+    List<EpochEndOffset> partitions = EndOffsets.withEpochs(cluster, topic);
+    return boundOf(partitions, parts);
   }
 
   private static ErasureBound boundOf(
@@ -138,7 +139,7 @@ public final class Erasures {
    * Checks or cancels the jobs of the keys, and returns the command that starts the erasure. This
    * precedes it, because the jobs could no longer be counted once their events are gone.
    */
-  private static ServiceResult<StartErasure> removeJobs(
+  private static StartErasure removeJobs(
       Cluster cluster,
       Topic topic,
       KeyDigests keys,
@@ -148,39 +149,33 @@ public final class Erasures {
     LongFunction<StartErasure> command =
         cancelled -> new StartErasure(UUID.randomUUID(), topic.id(), keys, bound, cancelled);
     var jobs = new ErasedJobs(cluster, topic, keys, bound.offsets());
-    return cluster
-        .checkLimits(command.apply(0))
-        .then(_ -> jobs.check(isForced))
-        .then(_ -> isForced ? jobs.cancel() : ServiceResult.ok(CancelErasedResult.NONE))
-        .map(
-            result -> {
-              // No take delivers the remaining jobs once the erasure has started.
-              long cancelled = result.cancelled() + result.remaining();
-              audit.with("cancelled_jobs", cancelled);
-              return command.apply(cancelled);
-            });
+    cluster.checkLimits(command.apply(0));
+    jobs.check(isForced);
+    CancelErasedResult result = isForced ? jobs.cancel() : CancelErasedResult.NONE;
+    // No take delivers the remaining jobs once the erasure has started.
+    long cancelled = result.cancelled() + result.remaining();
+    audit.with("cancelled_jobs", cancelled);
+    return command.apply(cancelled);
   }
 
-  private static ServiceResult<UUID> submit(
+  private static UUID submit(
       Cluster cluster, Topic topic, StartErasure command, AuditedOperation audit) {
     audit.with("id", command.id());
-    return cluster
-        .submit(command, TIMEOUT)
-        .then(
-            result ->
-                result instanceof MetadataResult.TopicUnknown
-                    ? ServiceResult.rejected(
-                        ErrorCode.TOPIC_NOT_FOUND,
-                        "topic " + topic.name() + " was deleted concurrently")
-                    : ServiceResult.ok(command.id()));
+    MetadataResult result = cluster.submit(command, TIMEOUT);
+    if (result instanceof MetadataResult.TopicUnknown) {
+      throw new ServiceException(
+          ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted concurrently");
+    }
+    return command.id();
   }
 
   /** Returns one erasure of a topic, or {@code ERASURE_NOT_FOUND}. Blocks. */
-  public ServiceResult<ErasureStatus> describe(Optional<String> cluster, String topic, String id) {
-    return resolve(cluster, topic).then(found -> describe(found.cluster(), found.topic(), id));
+  public ErasureStatus describe(Optional<String> cluster, String topic, String id) {
+    ResolvedTopic found = resolve(cluster, topic);
+    return describe(found.cluster(), found.topic(), id);
   }
 
-  private static ServiceResult<ErasureStatus> describe(Cluster cluster, Topic topic, String id) {
+  private static ErasureStatus describe(Cluster cluster, Topic topic, String id) {
     return erasuresOf(cluster, topic)
         .filter(erasure -> erasure.id().toString().equals(id))
         .findAny()
@@ -190,17 +185,15 @@ public final class Erasures {
                 ServiceResult.rejected(
                     ErrorCode.ERASURE_NOT_FOUND,
                     "topic %s has no erasure %s: it may have expired after its completion"
-                        .formatted(topic.name(), ServiceError.abbreviate(id))));
+                        .formatted(topic.name(), ServiceError.abbreviate(id))))
+        .orThrow();
   }
 
   /** Returns the erasures of all topics that have had this topic's name, newest first. Blocks. */
-  public ServiceResult<Page<ErasureStatus>> list(
-      Optional<String> cluster, String topic, PageRequest page) {
-    return resolve(cluster, topic)
-        .map(
-            found ->
-                page.select(erasuresOf(found.cluster(), found.topic()), Erasures::pageKeyOf)
-                    .map(erasure -> statusOf(found.cluster(), erasure)));
+  public Page<ErasureStatus> list(Optional<String> cluster, String topic, PageRequest page) {
+    ResolvedTopic found = resolve(cluster, topic);
+    return page.select(erasuresOf(found.cluster(), found.topic()), Erasures::pageKeyOf)
+        .map(erasure -> statusOf(found.cluster(), erasure));
   }
 
   private static String pageKeyOf(Erasure erasure) {

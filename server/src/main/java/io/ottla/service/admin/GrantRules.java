@@ -4,7 +4,6 @@ import static java.util.stream.Collectors.joining;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
@@ -21,7 +20,7 @@ public final class GrantRules {
    * Returns the permissions, unless a grant names an unknown filter, or a queue in place of a
    * topic. A grant may name a topic that does not exist yet.
    */
-  public static ServiceResult<Permissions> validate(
+  public static Permissions validate(
       Permissions permissions, Set<String> filterNames, List<? extends ServingCluster> clusters) {
     for (String name : permissions.filterNames()) {
       if (!filterNames.contains(name)) {
@@ -34,7 +33,7 @@ public final class GrantRules {
         return invalid(problem.get());
       }
     }
-    return ServiceResult.ok(permissions);
+    return permissions;
   }
 
   private static Optional<String> namesQueue(Grant grant, List<? extends ServingCluster> clusters) {
@@ -61,7 +60,7 @@ public final class GrantRules {
                             .collect(joining(" and "))));
   }
 
-  private static ServiceResult<Permissions> invalid(String detail) {
-    return ServiceResult.rejected(ServiceError.invalid("grants", detail));
+  private static Permissions invalid(String detail) {
+    throw ServiceError.invalid("grants", detail).exception();
   }
 }

@@ -8,7 +8,7 @@ import io.ottla.cluster.placement.TopologyCommand.RecoverCell;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.LostCells;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -76,16 +76,16 @@ public final class RecoverCells {
    * @return the report, {@code RECOVERY_REJECTED} if nothing was changed, or {@code NOT_COMMITTED}
    *     if the request must be repeated
    */
-  public ServiceResult<CellsReport> recover(Set<Integer> lost, boolean shouldExecute) {
+  public CellsReport recover(Set<Integer> lost, boolean shouldExecute) {
     if (!shouldExecute) {
       return run(lost, false);
     }
     var audit =
         AuditedOperation.begin(OperationType.CELL_RECOVER, "").with("lost", new TreeSet<>(lost));
-    return audit.end(run(lost, true));
+    return audit.call(() -> run(lost, true));
   }
 
-  private ServiceResult<CellsReport> run(Set<Integer> confirmed, boolean shouldExecute) {
+  private CellsReport run(Set<Integer> confirmed, boolean shouldExecute) {
     Nodes nodes = deployment.nodes().orElse(null);
     if (nodes == null) {
       return rejected("a single server is recovered while it is stopped: see ottla recover --help");
@@ -112,11 +112,10 @@ public final class RecoverCells {
             .flatMap(List::stream)
             .flatMap(cell -> cell.command().stream())
             .toList();
-    return shouldExecute ? execute(nodes, commands, report) : ServiceResult.ok(report);
+    return shouldExecute ? execute(nodes, commands, report) : report;
   }
 
-  private static ServiceResult<CellsReport> execute(
-      Nodes nodes, List<RecoverCell> commands, CellsReport report) {
+  private static CellsReport execute(Nodes nodes, List<RecoverCell> commands, CellsReport report) {
     if (commands.isEmpty()) {
       return rejected(
           report.cells().isEmpty()
@@ -130,19 +129,19 @@ public final class RecoverCells {
         nodes.controllerClient().changeTopology(command);
       }
     } catch (IOException e) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.NOT_COMMITTED,
           "not all recoveries may have started, so run this again: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+      throw new ServiceException(ErrorCode.NOT_READY, "the server is stopping");
     }
     LOG.warn("started an unclean recovery: lostNodes={} cells={}", report.lost(), report.cells());
-    return ServiceResult.ok(report);
+    return report;
   }
 
-  private static ServiceResult<CellsReport> rejected(String reason) {
-    return ServiceResult.rejected(ErrorCode.RECOVERY_REJECTED, reason);
+  private static CellsReport rejected(String reason) {
+    throw new ServiceException(ErrorCode.RECOVERY_REJECTED, reason);
   }
 
   private CellReport describe(String cluster, LostCell cell) {

@@ -6,7 +6,7 @@ import io.ottla.cluster.membership.QuorumRecovery;
 import io.ottla.cluster.membership.RecoveryPlan;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import java.io.IOException;
@@ -45,39 +45,38 @@ public final class RecoverQuorum {
    * @return the report, {@code RECOVERY_REJECTED} if nothing was changed, or {@code NOT_COMMITTED}
    *     if the request must be repeated
    */
-  public ServiceResult<RecoveryReport> recover(Set<Integer> lost, boolean shouldExecute) {
+  public RecoveryReport recover(Set<Integer> lost, boolean shouldExecute) {
     if (!shouldExecute) {
       return run(lost, false);
     }
     var audit =
         AuditedOperation.begin(OperationType.QUORUM_RECOVER, "").with("lost", new TreeSet<>(lost));
-    return audit.end(run(lost, true));
+    return audit.call(() -> run(lost, true));
   }
 
-  private ServiceResult<RecoveryReport> run(Set<Integer> lost, boolean shouldExecute) {
+  private RecoveryReport run(Set<Integer> lost, boolean shouldExecute) {
     Optional<QuorumRecovery> recovery = deployment.nodes().map(Nodes::quorumRecovery);
     if (recovery.isEmpty()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.RECOVERY_REJECTED, "a single server has no controller quorum");
     }
     try {
       RecoveryPlan plan = shouldExecute ? recovery.get().execute(lost) : recovery.get().plan(lost);
-      return ServiceResult.ok(
-          new RecoveryReport(
-              shouldExecute,
-              plan.survivors(),
-              plan.lost(),
-              plan.voters().stream().sorted().toList(),
-              plan.warnings()));
+      return new RecoveryReport(
+          shouldExecute,
+          plan.survivors(),
+          plan.lost(),
+          plan.voters().stream().sorted().toList(),
+          plan.warnings());
     } catch (CommandRejectedException e) {
-      return ServiceResult.rejected(ErrorCode.RECOVERY_REJECTED, e.getMessage());
+      throw new ServiceException(ErrorCode.RECOVERY_REJECTED, e.getMessage());
     } catch (IOException e) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.NOT_COMMITTED,
           "the recovery did not finish, so run it again: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+      throw new ServiceException(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 }

@@ -8,6 +8,7 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.SplitMemoryCheck;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -27,7 +28,7 @@ final class SplitCluster {
    * Starts the split unless the cluster already has the target number of brokers, and waits for the
    * cluster to become ready. Once started, the split completes even if this call times out.
    */
-  static ServiceResult<Cluster> split(
+  static Cluster split(
       int targetBrokers, boolean allowsShorterIdWindow, Cluster cluster, Deployment deployment) {
     Optional<Nodes> nodes = deployment.nodes();
     ClusterIdentity identity =
@@ -37,11 +38,11 @@ final class SplitCluster {
             .orElse(cluster.identity());
     int currentBrokers = identity.dataGroupCount();
     if (targetBrokers % currentBrokers != 0) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
+      throw ServiceError.invalid(
               "num_brokers",
               "each cell splits into equal parts: num_brokers must be a multiple of "
-                  + currentBrokers));
+                  + currentBrokers)
+          .exception();
     }
     if (targetBrokers > currentBrokers && nodes.isEmpty()) {
       return notEnoughNodes(
@@ -49,9 +50,10 @@ final class SplitCluster {
     }
     if (targetBrokers > currentBrokers
         && !allowsShorterIdWindow
-        && SplitMemoryCheck.check(deployment, cluster, targetBrokers / currentBrokers)
+        && ServiceResult.ofVoid(
+                () -> SplitMemoryCheck.check(deployment, cluster, targetBrokers / currentBrokers))
             instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      return ServiceResult.rejected(error);
+      throw error.exception();
     }
     try {
       if (targetBrokers > currentBrokers) {
@@ -60,36 +62,35 @@ final class SplitCluster {
             .controllerClient()
             .split(identity.split(targetBrokers / currentBrokers, cluster.clock().wallMs()));
       }
-      return nodes.isEmpty() ? ServiceResult.ok(cluster) : awaitReady(targetBrokers, cluster);
+      return nodes.isEmpty() ? cluster : awaitReady(targetBrokers, cluster);
     } catch (CommandRejectedException e) {
       return notEnoughNodes(e.getMessage());
     } catch (IOException e) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.NOT_COMMITTED, "the split may or may not have started: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+      throw new ServiceException(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 
-  private static ServiceResult<Cluster> notEnoughNodes(String reason) {
-    return ServiceResult.rejected(
-        ServiceError.of(ErrorCode.NOT_ENOUGH_NODES, reason).inField("num_brokers"));
+  private static Cluster notEnoughNodes(String reason) {
+    throw ServiceError.of(ErrorCode.NOT_ENOUGH_NODES, reason).inField("num_brokers").exception();
   }
 
-  private static ServiceResult<Cluster> awaitReady(int targetBrokers, Cluster cluster)
+  private static Cluster awaitReady(int targetBrokers, Cluster cluster)
       throws InterruptedException {
     long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
     while (cluster.identity().dataGroupCount() < targetBrokers
         || !cluster.reasonsNotReady().isEmpty()) {
       if (System.nanoTime() - deadlineNanos > 0) {
-        return ServiceResult.rejected(
+        throw new ServiceException(
             ErrorCode.NOT_READY,
             "cluster %s has %d brokers, but is not ready yet: see GET /health/ready for details"
                 .formatted(cluster.name(), targetBrokers));
       }
       Thread.sleep(POLL_INTERVAL);
     }
-    return ServiceResult.ok(cluster);
+    return cluster;
   }
 }

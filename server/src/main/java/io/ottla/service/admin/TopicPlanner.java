@@ -8,7 +8,7 @@ import io.ottla.cluster.api.TieredTopics;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.platform.result.Done;
+import io.ottla.cluster.runtime.ResolvedTopic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -44,58 +44,69 @@ public final class TopicPlanner {
    *
    * @param view the metadata of an existing cluster, or the metadata that earlier steps would leave
    */
-  public ServiceResult<ValidatedTopic> planCreation(ClusterView view, TopicRequest request) {
-    Optional<ServiceError> nameError = TopicRules.validateName(request.name());
-    if (nameError.isPresent()) {
-      return ServiceResult.rejected(nameError.get());
-    }
+  public ValidatedTopic planCreation(ClusterView view, TopicRequest request) {
+    TopicRules.validateName(request.name());
     ClusterIdentity identity = view.identity().orElseThrow();
     int partitions = request.partitions().orElse(identity.defaultPartitions());
-    return newConfig(request, partitions, identity.retentionHours(), replicasOf(identity))
-        .then(config -> checkQueues(view, request.name(), config))
-        .then(config -> TopicSettings.checkSubject(view, request.name(), config).map(_ -> config))
-        .map(config -> new ValidatedTopic(partitions, config));
+    TopicConfig configTmp1 =
+        newConfig(request, partitions, identity.retentionHours(), replicasOf(identity));
+    TopicConfig configTmp0 = checkQueues(view, request.name(), configTmp1);
+    TopicSettings.checkSubject(view, request.name(), configTmp0);
+    TopicConfig config = configTmp0;
+    return new ValidatedTopic(partitions, config);
   }
 
   /** An existing topic is not checked, so that the request fails with {@code TOPIC_EXISTS}. */
-  private static ServiceResult<TopicConfig> checkQueues(
-      ClusterView view, String name, TopicConfig config) {
+  private static TopicConfig checkQueues(ClusterView view, String name, TopicConfig config) {
     Optional<ServiceError> error =
         view.topic(name).isEmpty()
-            ? QueueConstraints.checkCompaction(view, name, config)
+            ? ServiceResult.errorOf(() -> QueueConstraints.checkCompaction(view, name, config))
             : Optional.empty();
-    return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(config);
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return config;
   }
 
   /**
    * Validates the partition count and settings of a new topic, and returns the configuration to
    * store.
    */
-  private ServiceResult<TopicConfig> newConfig(
+  private TopicConfig newConfig(
       TopicRequest request, int partitions, double defaultRetentionHours, int replicas) {
     Optional<ServiceError> error =
-        TopicRules.validatePartitions(partitions, deployment.settings().maxTopicPartitions());
+        ServiceResult.errorOf(
+            () ->
+                TopicRules.validatePartitions(
+                    partitions, deployment.settings().maxTopicPartitions()));
     TopicConfig defaults = TopicConfig.defaults(defaultRetentionHours);
-    return error.isPresent()
-        ? ServiceResult.rejected(error.get())
-        : request.change().apply(defaults).then(config -> validate(defaults, config, replicas));
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    TopicConfig config = request.change().apply(defaults);
+    return validate(defaults, config, replicas);
   }
 
   /** Returns the configuration if it is valid or unchanged. */
-  private ServiceResult<TopicConfig> validate(
-      TopicConfig before, TopicConfig config, int replicas) {
+  private TopicConfig validate(TopicConfig before, TopicConfig config, int replicas) {
     if (config.equals(before)) {
-      return ServiceResult.ok(config);
+      return config;
     }
     Optional<ServiceError> error =
-        TopicRules.validateReplicas(config, replicas).or(() -> TopicRules.validateConfig(config));
+        ServiceResult.errorOf(() -> TopicRules.validateReplicas(config, replicas))
+            .or(() -> ServiceResult.errorOf(() -> TopicRules.validateConfig(config)));
     if (error.isEmpty() && config.compression() != before.compression()) {
-      error = TopicRules.validateCodec(config.compression());
+      error = ServiceResult.errorOf(() -> TopicRules.validateCodec(config.compression()));
     }
     if (error.isEmpty() && !before.enablesRemoteStorage()) {
-      error = TopicRules.validateTiering(config, deployment.settings().bucket().isPresent());
+      error =
+          ServiceResult.errorOf(
+              () -> TopicRules.validateTiering(config, deployment.settings().bucket().isPresent()));
     }
-    return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(config);
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return config;
   }
 
   private static int replicasOf(ClusterIdentity cluster) {
@@ -103,10 +114,9 @@ public final class TopicPlanner {
   }
 
   /** Validates a request for {@link Topics#alter} without changing anything. */
-  public ServiceResult<Done> validateAlter(TopicRequest request) {
-    return planChange(request)
-        .then(change -> checkChange(change, /* isForced= */ false))
-        .map(_ -> Done.DONE);
+  public void validateAlter(TopicRequest request) {
+    PlannedChange change = planChange(request);
+    checkChange(change, /* isForced= */ false);
   }
 
   /**
@@ -116,49 +126,62 @@ public final class TopicPlanner {
    * @param addedEarlier the number of partitions that other topics will gain first, by topic name
    * @param isForced see {@link QueueLosses#check}
    */
-  public ServiceResult<ValidatedTopic> previewAlter(
+  public ValidatedTopic previewAlter(
       TopicRequest request, Map<String, Integer> addedEarlier, boolean isForced) {
-    return planChange(request)
-        .then(TopicPlanner::checkStoredEvents)
-        .then(change -> checkJobs(change, isForced))
-        .then(change -> checkGroups(change, addedEarlier))
-        .map(change -> new ValidatedTopic(change.partitions(), change.config()));
+    PlannedChange changeTmp3 = checkStoredEvents(planChange(request));
+    PlannedChange changeTmp2 = checkJobs(changeTmp3, isForced);
+    PlannedChange change = checkGroups(changeTmp2, addedEarlier);
+    return new ValidatedTopic(change.partitions(), change.config());
   }
 
   /** Makes the checks of a planned change that may block. */
-  static ServiceResult<PlannedChange> checkChange(PlannedChange change, boolean isForced) {
-    return checkSubject(change)
-        .then(TopicPlanner::checkStoredEvents)
-        .then(checked -> checkJobs(checked, isForced))
-        .then(checked -> checkGroups(checked, Map.of()));
+  static PlannedChange checkChange(PlannedChange change, boolean isForced) {
+    PlannedChange checkedTmp4 = checkStoredEvents(checkSubject(change));
+    PlannedChange checked = checkJobs(checkedTmp4, isForced);
+    return checkGroups(checked, Map.of());
   }
 
-  private static ServiceResult<PlannedChange> checkSubject(PlannedChange change) {
-    return TopicSettings.checkSubject(
-            change.cluster().view(), change.topic().name(), change.config())
-        .map(_ -> change);
+  private static PlannedChange checkSubject(PlannedChange change) {
+    TopicSettings.checkSubject(change.cluster().view(), change.topic().name(), change.config());
+    return change;
   }
 
-  private static ServiceResult<PlannedChange> checkStoredEvents(PlannedChange change) {
+  private static PlannedChange checkStoredEvents(PlannedChange change) {
     Cluster cluster = change.cluster();
     Optional<ServiceError> error =
-        QueueConstraints.checkCompaction(cluster.view(), change.topic().name(), change.config())
-            .or(() -> QueueConstraints.checkRetention(cluster, change.topic(), change.config()))
-            .or(() -> TieredTopics.checkCompaction(cluster, change.topic(), change.config()));
-    return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(change);
+        ServiceResult.errorOf(
+                () ->
+                    QueueConstraints.checkCompaction(
+                        cluster.view(), change.topic().name(), change.config()))
+            .or(
+                () ->
+                    ServiceResult.errorOf(
+                        () ->
+                            QueueConstraints.checkRetention(
+                                cluster, change.topic(), change.config())))
+            .or(
+                () ->
+                    ServiceResult.errorOf(
+                        () ->
+                            TieredTopics.checkCompaction(
+                                cluster, change.topic(), change.config())));
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return change;
   }
 
-  private static ServiceResult<PlannedChange> checkJobs(PlannedChange change, boolean isForced) {
-    return QueueLosses.ofRetention(change.cluster(), change.topic(), change.config())
-        .then(losses -> losses.check(isForced))
-        .map(_ -> change);
+  private static PlannedChange checkJobs(PlannedChange change, boolean isForced) {
+    QueueLosses losses = QueueLosses.ofRetention(change.cluster(), change.topic(), change.config());
+    losses.check(isForced);
+    return change;
   }
 
   /**
    * Rejects new partitions that the topic's consumer groups would have no memory for. Fails if a
    * coordinator cannot be queried, because partitions cannot be removed again.
    */
-  private static ServiceResult<PlannedChange> checkGroups(
+  private static PlannedChange checkGroups(
       PlannedChange change, Map<String, Integer> addedEarlier) {
     Cluster cluster = change.cluster();
     int added = change.partitions() - change.topic().partitions();
@@ -167,58 +190,49 @@ public final class TopicPlanner {
     LeaderQuery<Optional<LimitExceeded>> query = new LeaderQuery.CheckAddedPartitions(addedByTopic);
     for (int group = 1; added > 0 && group <= cluster.coordinatorCount(); group++) {
       DataGroup coordinator = cluster.dataGroup(group);
-      var response = LeaderRetry.call(cluster, () -> coordinator.queryLeader(query));
+      var response =
+          ServiceResult.of(() -> LeaderRetry.call(cluster, () -> coordinator.queryLeader(query)));
       if (response instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-        return ServiceResult.rejected(error);
+        throw error.exception();
       }
       Optional<LimitExceeded> exceeded = response.toOptional().orElseThrow();
       if (exceeded.isPresent()) {
-        return ServiceResult.rejected(cluster.reject(exceeded.get()));
+        throw cluster.reject(exceeded.get()).exception();
       }
     }
-    return ServiceResult.ok(change);
+    return change;
   }
 
   /** Applies a request to the present topic, without the checks of {@link #checkChange}. */
-  ServiceResult<PlannedChange> planChange(TopicRequest request) {
-    Optional<ServiceError> nameError = TopicRules.validateName(request.name());
-    if (nameError.isPresent()) {
-      return ServiceResult.rejected(nameError.get());
-    }
-    return deployment
-        .resolveTopic(request.cluster(), request.name())
-        .then(resolved -> planChange(resolved.cluster(), resolved.topic(), request));
+  PlannedChange planChange(TopicRequest request) {
+    TopicRules.validateName(request.name());
+    ResolvedTopic resolved = deployment.resolveTopic(request.cluster(), request.name());
+    return planChange(resolved.cluster(), resolved.topic(), request);
   }
 
-  private ServiceResult<PlannedChange> planChange(
-      Cluster cluster, Topic topic, TopicRequest request) {
+  private PlannedChange planChange(Cluster cluster, Topic topic, TopicRequest request) {
     int partitions = request.partitions().orElse(topic.partitions());
-    Optional<ServiceError> error =
-        partitions == topic.partitions()
-            ? Optional.empty()
-            : TopicRules.validatePartitions(partitions, deployment.settings().maxTopicPartitions());
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
+    if (partitions != topic.partitions()) {
+      TopicRules.validatePartitions(partitions, deployment.settings().maxTopicPartitions());
     }
     if (partitions < topic.partitions()) {
       return cannotShrink(topic.name(), topic.partitions());
     }
     Optional<String> diskFullReason = cluster.diskFullReason();
     if (partitions > topic.partitions() && diskFullReason.isPresent()) {
-      return ServiceResult.rejected(ServiceError.diskFull(diskFullReason.get()));
+      throw ServiceError.diskFull(diskFullReason.get()).exception();
     }
-    return request
-        .change()
-        .apply(topic.config())
-        .then(config -> validate(topic.config(), config, replicasOf(cluster.identity())))
-        .map(config -> new PlannedChange(cluster, topic, config, partitions));
+    TopicConfig configTmp5 = request.change().apply(topic.config());
+    TopicConfig config = validate(topic.config(), configTmp5, replicasOf(cluster.identity()));
+    return new PlannedChange(cluster, topic, config, partitions);
   }
 
-  static <T> ServiceResult<T> cannotShrink(String topic, int partitions) {
+  static <T> T cannotShrink(String topic, int partitions) {
     String detail =
         "topic %s has %s partitions; the partition count can only be increased"
             .formatted(topic, partitions);
-    return ServiceResult.rejected(
-        ServiceError.of(ErrorCode.PARTITIONS_CANNOT_SHRINK, detail).inField("partitions"));
+    throw ServiceError.of(ErrorCode.PARTITIONS_CANNOT_SHRINK, detail)
+        .inField("partitions")
+        .exception();
   }
 }

@@ -24,7 +24,7 @@ public record TopicRequest(
      *
      * @param current the topic's configuration, or its cluster's defaults if it is being created
      */
-    ServiceResult<TopicConfig> apply(TopicConfig current);
+    TopicConfig apply(TopicConfig current);
   }
 
   /** Returns a request whose change cannot fail. */
@@ -33,18 +33,19 @@ public record TopicRequest(
       String name,
       OptionalInt partitions,
       UnaryOperator<TopicConfig> change) {
-    return new TopicRequest(
-        cluster, name, partitions, current -> ServiceResult.ok(change.apply(current)));
+    return new TopicRequest(cluster, name, partitions, current -> change.apply(current));
   }
 
   /** Returns a request that creates a topic with the cluster's defaults. */
   public static TopicRequest of(Optional<String> cluster, String name) {
-    return new TopicRequest(cluster, name, OptionalInt.empty(), ServiceResult::ok);
+    return new TopicRequest(
+        cluster, name, OptionalInt.empty(), arg0 -> ServiceResult.ok(arg0).orThrow());
   }
 
   /** Returns a request that only increases the topic's partition count to the given total. */
   public static TopicRequest increasePartitions(
       Optional<String> cluster, String name, int partitions) {
-    return new TopicRequest(cluster, name, OptionalInt.of(partitions), ServiceResult::ok);
+    return new TopicRequest(
+        cluster, name, OptionalInt.of(partitions), arg1 -> ServiceResult.ok(arg1).orThrow());
   }
 }

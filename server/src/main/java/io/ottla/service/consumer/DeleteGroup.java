@@ -8,7 +8,9 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
+import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.GroupRequest;
 import java.util.Optional;
 
@@ -26,39 +28,36 @@ public final class DeleteGroup {
    * Deletes a group and the consumers that are its inactive members. Returns {@code GROUP_ACTIVE}
    * if the group has active members.
    */
-  public ServiceResult<Done> delete(Optional<String> cluster, String name) {
+  public void delete(Optional<String> cluster, String name) {
     var audit = AuditedOperation.begin(OperationType.GROUP_DELETE, name).in(cluster);
-    ServiceResult<ServingCluster> found = resolver.cluster(cluster);
+    ServiceResult<ServingCluster> found = ServiceResult.of(() -> resolver.cluster(cluster));
     audit.in(found.toOptional().map(ServingCluster::name));
-    return audit.end(found.then(resolved -> delete(resolved, name)));
+    audit.run(
+        () -> {
+          ServingCluster resolved = found.orThrow();
+          delete(resolved, name);
+        });
   }
 
   /**
    * Deletes a group. If it appears active, expires overdue sessions and retries, so that a client
    * that has waited out the session timeout need not also wait for the expiration timer.
    */
-  private ServiceResult<Done> delete(ServingCluster cluster, String name) {
-    ServiceResult<Done> result = tryDelete(cluster, name);
+  private void delete(ServingCluster cluster, String name) {
+    ServiceResult<Done> result = ServiceResult.ofVoid(() -> tryDelete(cluster, name));
     if (result instanceof ServiceResult.Rejected<Done>(ServiceError error)
         && error.code() == ErrorCode.GROUP_ACTIVE) {
       coordinators.expireSessions(cluster, name);
-      return tryDelete(cluster, name);
+      tryDelete(cluster, name);
+      return;
     }
-    return result;
+    result.orThrow();
   }
 
-  private ServiceResult<Done> tryDelete(ServingCluster cluster, String name) {
+  private void tryDelete(ServingCluster cluster, String name) {
     var request = new GroupRequest.Delete(name);
-    return coordinators
-        .runtimeFor(cluster, name)
-        .decide(context -> context.http().delete(request))
-        .then(
-            decision -> {
-              decision
-                  .value()
-                  .members()
-                  .forEach(member -> coordinators.deleteConsumer(cluster, member));
-              return ServiceResult.ok(Done.DONE);
-            });
+    CoordinatorRuntime.GrantedValue<GroupReply.RemovedMembers> decision =
+        coordinators.runtimeFor(cluster, name).decide(context -> context.http().delete(request));
+    decision.value().members().forEach(member -> coordinators.deleteConsumer(cluster, member));
   }
 }

@@ -14,6 +14,7 @@ import io.ottla.service.consumer.GroupDescription.MemberDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.consumer.offset.DescribeOffsets;
+import io.ottla.service.consumer.offset.OffsetsResult;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.consumer.poll.PollResponses;
 import io.ottla.service.consumer.poll.PollResult;
@@ -64,7 +65,7 @@ public final class DescribeConsumerGroups {
    * Lists the authorized groups of the named cluster, or of all clusters if none is named. The
    * result is ordered by cluster and group name.
    */
-  public ServiceResult<List<Summary>> list(Optional<String> cluster, GroupFilter filter) {
+  public List<Summary> list(Optional<String> cluster, GroupFilter filter) {
     return list(cluster, filter, servingCluster -> group -> summary(servingCluster, group));
   }
 
@@ -74,40 +75,39 @@ public final class DescribeConsumerGroups {
    * @param cluster the cluster name; empty for all clusters
    * @param describerFactory returns the function that describes the groups of a given cluster
    */
-  public <T> ServiceResult<List<T>> list(
+  public <T> List<T> list(
       Optional<String> cluster,
       GroupFilter filter,
       Function<ServingCluster, Function<Group, T>> describerFactory) {
     if (cluster.isPresent()) {
-      return resolver
-          .cluster(cluster)
-          .then(
-              servingCluster ->
-                  LeaderRetry.call(
-                      servingCluster,
-                      () -> list(servingCluster, filter, describerFactory.apply(servingCluster))));
+      ServingCluster servingCluster = resolver.cluster(cluster);
+      return LeaderRetry.call(
+          servingCluster,
+          () -> list(servingCluster, filter, describerFactory.apply(servingCluster)));
     }
     List<T> matches = new ArrayList<>();
     for (ServingCluster servingCluster : resolver.clusters()) {
-      switch (LeaderRetry.call(
-          servingCluster,
-          () -> list(servingCluster, filter, describerFactory.apply(servingCluster)))) {
+      switch (ServiceResult.of(
+          () ->
+              LeaderRetry.call(
+                  servingCluster,
+                  () -> list(servingCluster, filter, describerFactory.apply(servingCluster))))) {
         case ServiceResult.Ok<List<T>>(List<T> descriptions) -> matches.addAll(descriptions);
         case ServiceResult.Rejected<List<T>> failure -> {
-          return failure;
+          return failure.orThrow();
         }
       }
     }
-    return ServiceResult.ok(matches);
+    return matches;
   }
 
-  private <T> ServiceResult<List<T>> list(
+  private <T> List<T> list(
       ServingCluster cluster, GroupFilter filter, Function<Group, T> describer) {
     List<Group> matches = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      ServiceResult<List<Group>> coordinated = dataGroup.consumerGroups();
+      ServiceResult<List<Group>> coordinated = ServiceResult.of(() -> dataGroup.consumerGroups());
       if (coordinated instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-        return ServiceResult.rejected(error);
+        throw error.exception();
       }
       coordinated.toOptional().orElseThrow().stream()
           .filter(filter::includes)
@@ -115,52 +115,45 @@ public final class DescribeConsumerGroups {
           .forEach(matches::add);
     }
     matches.sort(Comparator.comparing(Group::name));
-    return ServiceResult.ok(matches.stream().map(describer).toList());
+    return matches.stream().map(describer).toList();
   }
 
   /** Describes a group, including its members, offsets and lag. */
-  public ServiceResult<GroupDescription> describe(Optional<String> cluster, String name) {
-    return resolver
-        .cluster(cluster)
-        .then(
-            servingCluster ->
-                LeaderRetry.call(servingCluster, () -> describe(servingCluster, name)));
+  public GroupDescription describe(Optional<String> cluster, String name) {
+    ServingCluster servingCluster = resolver.cluster(cluster);
+    return LeaderRetry.call(servingCluster, () -> describe(servingCluster, name));
   }
 
-  private ServiceResult<GroupDescription> describe(ServingCluster cluster, String name) {
+  private GroupDescription describe(ServingCluster cluster, String name) {
     AuthorizationContext authorization = resolver.authorization();
-    Optional<ServiceError> authorizationError = authorization.checkGroup(cluster, name);
-    if (authorizationError.isPresent()) {
-      return ServiceResult.rejected(authorizationError.get());
-    }
+    authorization.checkGroup(cluster, name);
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
-    return DescribeOffsets.readPositions(
-            runtime, cluster, name, DescribeOffsets::consumedPartitions)
-        .then(positions -> describeWithProgress(cluster, runtime, positions));
+    GroupPositions positions =
+        DescribeOffsets.readPositions(runtime, cluster, name, DescribeOffsets::consumedPartitions);
+    return describeWithProgress(cluster, runtime, positions);
   }
 
-  private ServiceResult<GroupDescription> describeWithProgress(
+  private GroupDescription describeWithProgress(
       ServingCluster cluster, CoordinatorRuntime runtime, GroupPositions positions) {
-    return DescribeOffsets.progress(cluster, positions, resolver.authorization())
-        .then(progress -> describeWithLastSeen(cluster, runtime, positions, progress.partitions()));
+    OffsetsResult progress = DescribeOffsets.progress(cluster, positions, resolver.authorization());
+    return describeWithLastSeen(cluster, runtime, positions, progress.partitions());
   }
 
-  private ServiceResult<GroupDescription> describeWithLastSeen(
+  private GroupDescription describeWithLastSeen(
       ServingCluster cluster,
       CoordinatorRuntime runtime,
       GroupPositions positions,
       List<PartitionProgress> progress) {
-    return lastSeenMs(runtime, positions.group())
-        .map(lastSeenTimes -> toDescription(cluster, positions, progress, lastSeenTimes));
+    Map<MemberKey, Long> lastSeenTimes = lastSeenMs(runtime, positions.group());
+    return toDescription(cluster, positions, progress, lastSeenTimes);
   }
 
-  private static ServiceResult<Map<MemberKey, Long>> lastSeenMs(
-      CoordinatorRuntime runtime, Group group) {
+  private static Map<MemberKey, Long> lastSeenMs(CoordinatorRuntime runtime, Group group) {
     List<MemberKey> members =
         group.members().keySet().stream().map(id -> new MemberKey(group.name(), id)).toList();
-    return runtime
-        .decide(context -> context.coordinators().lastSeenMs(members, context.nowMs()))
-        .map(decision -> decision.value());
+    CoordinatorRuntime.GrantedValue<Map<MemberKey, Long>> decision =
+        runtime.decide(context -> context.coordinators().lastSeenMs(members, context.nowMs()));
+    return decision.value();
   }
 
   private GroupDescription toDescription(

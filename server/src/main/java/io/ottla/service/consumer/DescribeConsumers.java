@@ -63,41 +63,41 @@ public final class DescribeConsumers {
    * @param cluster the cluster name; empty for all clusters
    * @param group the group name; empty for all groups
    */
-  public ServiceResult<Page<ConsumerSummary>> list(
+  public Page<ConsumerSummary> list(
       Optional<String> cluster, Optional<String> group, PageRequest page) {
-    return cluster.isPresent()
-        ? resolver
-            .cluster(cluster)
-            .then(servingCluster -> list(List.of(servingCluster), group, page))
-        : list(resolver.clusters(), group, page);
+    if (cluster.isPresent()) {
+      ServingCluster servingCluster = resolver.cluster(cluster);
+      return list(List.of(servingCluster), group, page);
+    }
+    return list(resolver.clusters(), group, page);
   }
 
-  private ServiceResult<Page<ConsumerSummary>> list(
+  private Page<ConsumerSummary> list(
       List<ServingCluster> clusters, Optional<String> group, PageRequest page) {
     List<MemberActivity> allMembers = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
-        switch (LeaderRetry.call(cluster, () -> listMembers(cluster, dataGroup, group))) {
+        switch (ServiceResult.of(
+            () -> LeaderRetry.call(cluster, () -> listMembers(cluster, dataGroup, group)))) {
           case ServiceResult.Ok<List<MemberActivity>>(List<MemberActivity> members) ->
               allMembers.addAll(members);
           case ServiceResult.Rejected<List<MemberActivity>>(ServiceError error) -> {
-            return ServiceResult.rejected(error);
+            throw error.exception();
           }
         }
       }
     }
-    return ServiceResult.ok(
-        page.select(allMembers.stream(), MemberActivity::sortKey)
-            .limitSize(MAX_PAGE_TOPIC_BYTES, MemberActivity::topicBytes, MemberActivity::sortKey)
-            .map(this::toSummary));
+    return page.select(allMembers.stream(), MemberActivity::sortKey)
+        .limitSize(MAX_PAGE_TOPIC_BYTES, MemberActivity::topicBytes, MemberActivity::sortKey)
+        .map(this::toSummary);
   }
 
   /** Returns the members of the consumer groups in this data group that the caller may describe. */
-  private ServiceResult<List<MemberActivity>> listMembers(
+  private List<MemberActivity> listMembers(
       ServingCluster cluster, DataGroup dataGroup, Optional<String> groupFilter) {
-    ServiceResult<List<Group>> coordinated = dataGroup.consumerGroups();
+    ServiceResult<List<Group>> coordinated = ServiceResult.of(() -> dataGroup.consumerGroups());
     if (coordinated instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      return ServiceResult.rejected(error);
+      throw error.exception();
     }
     Map<MemberKey, Member> members = new HashMap<>();
     for (Group group : coordinated.toOptional().orElseThrow()) {
@@ -108,10 +108,9 @@ public final class DescribeConsumers {
             .forEach((id, member) -> members.put(new MemberKey(group.name(), id), member));
       }
     }
-    return coordinators
-        .crossCoordinatorRequests()
-        .lastSeenMs(cluster, dataGroup, members.keySet())
-        .then(lastSeenTimes -> ServiceResult.ok(toActivities(cluster, members, lastSeenTimes)));
+    Map<MemberKey, Long> lastSeenTimes =
+        coordinators.crossCoordinatorRequests().lastSeenMs(cluster, dataGroup, members.keySet());
+    return toActivities(cluster, members, lastSeenTimes);
   }
 
   private static List<MemberActivity> toActivities(
@@ -162,13 +161,12 @@ public final class DescribeConsumers {
   }
 
   /** Describes a consumer from the state of its group coordinator. */
-  public ServiceResult<ConsumerDescription> describe(long consumerId) {
-    return consumerLookup
-        .find(consumerId)
-        .then(resolved -> LeaderRetry.call(resolved.cluster(), () -> describe(resolved)));
+  public ConsumerDescription describe(long consumerId) {
+    ConsumerRef resolved = consumerLookup.find(consumerId);
+    return LeaderRetry.call(resolved.cluster(), () -> describe(resolved));
   }
 
-  private ServiceResult<ConsumerDescription> describe(ConsumerRef resolved) {
+  private ConsumerDescription describe(ConsumerRef resolved) {
     String group = resolved.consumer().group();
     return coordinators
         .runtimeFor(resolved.cluster(), group)
@@ -176,7 +174,8 @@ public final class DescribeConsumers {
         .map(positions -> ServiceResult.ok(toDescription(resolved, positions.group())))
         .orElseGet(
             () ->
-                ServiceResult.rejected(CoordinatorErrors.noCoordinator(resolved.cluster(), group)));
+                ServiceResult.rejected(CoordinatorErrors.noCoordinator(resolved.cluster(), group)))
+        .orThrow();
   }
 
   private static ConsumerDescription toDescription(ConsumerRef resolved, Group group) {

@@ -33,12 +33,14 @@ public final class ConsumerLookup {
     }
 
     /** Looks up a topic, and checks that the principal may access it in the consumer's group. */
-    public ServiceResult<Topic> topic(String name) {
+    public Topic topic(String name) {
       Optional<ServiceError> forbidden =
-          authorization.checkTopic(cluster.name(), name, Optional.of(consumer.group()));
-      return forbidden.isPresent()
-          ? ServiceResult.rejected(forbidden.get())
-          : ConsumerLookup.topic(cluster, name);
+          ServiceResult.errorOf(
+              () -> authorization.checkTopic(cluster.name(), name, Optional.of(consumer.group())));
+      if (forbidden.isPresent()) {
+        throw forbidden.get().exception();
+      }
+      return ConsumerLookup.topic(cluster, name);
     }
   }
 
@@ -47,18 +49,14 @@ public final class ConsumerLookup {
    * subscribed topics. A miss fails with {@code NOT_READY} instead of {@code CONSUMER_NOT_FOUND} if
    * the local metadata may be stale.
    */
-  public ServiceResult<ConsumerRef> find(long consumerId) {
+  public ConsumerRef find(long consumerId) {
     Optional<ServingCluster> cluster = resolver.clusterForClientId(consumerId);
     if (cluster.isEmpty()) {
-      return resolver
-          .confirmClusters(Optional.empty())
-          .then(
-              _ ->
-                  ServiceResult.rejected(
-                      resolver.clusterForClientId(consumerId).isEmpty()
-                          ? notFound(consumerId)
-                          : ServiceError.of(
-                              ErrorCode.NOT_READY, "this node is still catching up")));
+      resolver.confirmClusters(Optional.empty());
+      throw (resolver.clusterForClientId(consumerId).isEmpty()
+              ? notFound(consumerId)
+              : ServiceError.of(ErrorCode.NOT_READY, "this node is still catching up"))
+          .exception();
     }
     boolean isViewCurrent = cluster.get().canResolve(view -> view.consumer(consumerId).isPresent());
     Optional<Consumer> consumer = cluster.get().view().consumer(consumerId);
@@ -66,14 +64,13 @@ public final class ConsumerLookup {
       ConsumerRef consumerRef =
           new ConsumerRef(cluster.get(), consumer.get(), resolver.authorization());
       if (!passesOwnerCheck(consumerRef)) {
-        return ServiceResult.rejected(forbidden(consumerRef));
+        throw forbidden(consumerRef).exception();
       }
       return consumerRef.authorization().isUnlimited()
-          ? ServiceResult.ok(consumerRef)
+          ? consumerRef
           : LeaderRetry.call(consumerRef.cluster(), () -> authorize(consumerRef));
     }
-    return ServiceResult.rejected(
-        isViewCurrent ? notFound(consumerId) : cluster.get().staleViewError());
+    throw (isViewCurrent ? notFound(consumerId) : cluster.get().staleViewError()).exception();
   }
 
   /** Only its owner and operators may use a consumer. Describing it depends on its group alone. */
@@ -97,15 +94,15 @@ public final class ConsumerLookup {
    * Authorizes access to the consumer's group and topics. Requires a local leader of the group
    * coordinator, which stores the subscription.
    */
-  private static ServiceResult<ConsumerRef> authorize(ConsumerRef consumerRef) {
+  private static ConsumerRef authorize(ConsumerRef consumerRef) {
     ServingCluster cluster = consumerRef.cluster();
     String group = consumerRef.consumer().group();
     if (!consumerRef.authorization().allowsGroup(cluster, group)) {
-      return ServiceResult.rejected(forbidden(consumerRef));
+      throw forbidden(consumerRef).exception();
     }
     Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, group).localLeader();
     if (leader.isEmpty()) {
-      return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group));
+      throw CoordinatorErrors.noCoordinator(cluster, group).exception();
     }
     return leader
         .get()
@@ -113,38 +110,42 @@ public final class ConsumerLookup {
         .group(group)
         .flatMap(groupState -> groupState.member(consumerRef.memberId()))
         .map(member -> member.subscription().topics())
-        .flatMap(topics -> consumerRef.authorization().checkTopics(cluster.name(), topics, group))
+        .flatMap(
+            topics ->
+                ServiceResult.errorOf(
+                    () -> consumerRef.authorization().checkTopics(cluster.name(), topics, group)))
         .map(_ -> ServiceResult.<ConsumerRef>rejected(forbidden(consumerRef)))
-        .orElseGet(() -> ServiceResult.ok(consumerRef));
+        .orElseGet(() -> ServiceResult.ok(consumerRef))
+        .orThrow();
   }
 
   /**
    * Looks up a topic without authorization. A miss fails with {@code NOT_READY} instead of {@code
    * TOPIC_NOT_FOUND} if the local metadata may be stale.
    */
-  public static ServiceResult<Topic> topic(ServingCluster cluster, String name) {
+  public static Topic topic(ServingCluster cluster, String name) {
     boolean isViewCurrent = cluster.canResolve(view -> view.topic(name).isPresent());
     Optional<Topic> topic = cluster.view().topic(name);
     if (topic.isPresent()) {
-      return ServiceResult.ok(topic.get());
+      return topic.get();
     }
-    return ServiceResult.rejected(
-        isViewCurrent
+    throw (isViewCurrent
             ? ServiceError.of(
                 ErrorCode.TOPIC_NOT_FOUND,
                 "topic "
                     + ServiceError.abbreviate(name)
                     + " does not exist in cluster "
                     + cluster.name())
-            : cluster.staleViewError());
+            : cluster.staleViewError())
+        .exception();
   }
 
   /** Returns an error if the topic has no such partition. */
-  public static Optional<ServiceError> validatePartition(Topic topic, int partition) {
-    return topic.hasPartition(partition)
-        ? Optional.empty()
-        : Optional.of(
-            ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition));
+  public static void validatePartition(Topic topic, int partition) {
+    if (!topic.hasPartition(partition)) {
+      throw ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition)
+          .exception();
+    }
   }
 
   private static ServiceError notFound(long consumerId) {

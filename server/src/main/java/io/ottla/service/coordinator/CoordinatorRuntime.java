@@ -191,13 +191,12 @@ public final class CoordinatorRuntime {
    *
    * @param operation runs under the lock, and may run again if its batch is rejected
    */
-  public <T> ServiceResult<GrantedValue<T>> decide(
-      Function<DecisionContext, Decision<T>> operation) {
+  public <T> GrantedValue<T> decide(Function<DecisionContext, Decision<T>> operation) {
     return decideWithTransaction(CommitTransaction.EMPTY, operation);
   }
 
   /** Like {@link #decide}, for an operation that may create a group on behalf of an owner. */
-  public <T> ServiceResult<GrantedValue<T>> decideFor(
+  public <T> GrantedValue<T> decideFor(
       Owner owner, Function<DecisionContext, Decision<T>> operation) {
     return decideAsLeader(owner, CommitTransaction.EMPTY, operation);
   }
@@ -206,24 +205,26 @@ public final class CoordinatorRuntime {
    * Like {@link #decide}, but if the decision has records, commits the transaction atomically with
    * them. Both must fit into one Raft entry.
    */
-  public <T> ServiceResult<GrantedValue<T>> decideWithTransaction(
+  public <T> GrantedValue<T> decideWithTransaction(
       CommitTransaction transaction, Function<DecisionContext, Decision<T>> operation) {
     return decideAsLeader(Owner.ANONYMOUS, transaction, operation);
   }
 
-  private <T> ServiceResult<GrantedValue<T>> decideAsLeader(
+  private <T> GrantedValue<T> decideAsLeader(
       Owner owner,
       CommitTransaction transaction,
       Function<DecisionContext, Decision<T>> operation) {
     requestTracker.markActive();
     return LeaderRetry.call(
         cluster,
-        () ->
-            dataGroup.confirmLeadership()
-                ? decide(Optional.empty(), owner, transaction, operation)
-                : ServiceResult.rejected(
-                    CoordinatorErrors.withForwardingTarget(
-                        noLeader(), dataGroup, OptionalLong.empty())));
+        () -> {
+          if (!dataGroup.confirmLeadership()) {
+            throw CoordinatorErrors.withForwardingTarget(
+                    noLeader(), dataGroup, OptionalLong.empty())
+                .exception();
+          }
+          return decide(Optional.empty(), owner, transaction, operation);
+        });
   }
 
   /**
@@ -244,7 +245,7 @@ public final class CoordinatorRuntime {
   }
 
   /** Like {@link #decide}, but does not wait for a leader. */
-  <T> ServiceResult<GrantedValue<T>> decideNow(Function<DecisionContext, Decision<T>> operation) {
+  <T> GrantedValue<T> decideNow(Function<DecisionContext, Decision<T>> operation) {
     return decide(Optional.empty(), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation);
   }
 
@@ -252,11 +253,12 @@ public final class CoordinatorRuntime {
    * Runs an operation only if {@code expected} is still the active coordinator. Waits for the
    * commit, but not for a leader.
    */
-  public <T> ServiceResult<T> decide(
+  public <T> T decide(
       ActiveCoordinator expected, Function<DecisionContext, Decision<T>> operation) {
     requestTracker.markActive();
-    return decide(Optional.of(expected), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation)
-        .then(granted -> ServiceResult.ok(granted.value()));
+    GrantedValue<T> granted =
+        decide(Optional.of(expected), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation);
+    return granted.value();
   }
 
   /**
@@ -322,7 +324,7 @@ public final class CoordinatorRuntime {
     return Optional.of(leader.get().groups());
   }
 
-  private <T> ServiceResult<GrantedValue<T>> decide(
+  private <T> GrantedValue<T> decide(
       Optional<ActiveCoordinator> expected,
       Owner owner,
       CommitTransaction transaction,
@@ -332,7 +334,7 @@ public final class CoordinatorRuntime {
     if (leadership.isEmpty()
         || leader.isEmpty()
         || !leadership.equals(dataGroup.replication().leadership())) {
-      return ServiceResult.rejected(noLeader());
+      throw noLeader().exception();
     }
     ActiveCoordinator coordinator;
     Decision<T> decision;
@@ -347,10 +349,10 @@ public final class CoordinatorRuntime {
           activeCoordinator != null && activeCoordinator.term == leadership.get().term();
       coordinator = isCurrent ? activeCoordinator : null;
       if (expected.isPresent() && !expected.get().equals(coordinator)) {
-        return ServiceResult.rejected(coordinatorChanged());
+        throw coordinatorChanged().exception();
       }
       if (coordinator == null) {
-        return ServiceResult.rejected(noLeader());
+        throw noLeader().exception();
       }
       topics = TopicsSnapshot.of(cluster, topics);
       coordinator.memoryLimit.beginOperation(owner);
@@ -372,22 +374,23 @@ public final class CoordinatorRuntime {
     return awaitResult(decision, pendingBatch, coordinator, expected.isEmpty());
   }
 
-  private <T> ServiceResult<GrantedValue<T>> awaitResult(
+  private <T> GrantedValue<T> awaitResult(
       Decision<T> decision,
       @Nullable CoordinatorBatch pendingBatch,
       ActiveCoordinator coordinator,
       boolean mayRetry) {
     return switch (decision.outcome()) {
       case Decision.Denied<T>(GroupError error) ->
-          ServiceResult.rejected(CoordinatorErrors.toServiceError(error, cluster.view()));
-      case Decision.Granted<T>(T value) ->
-          switch (pendingBatch == null ? BatchOutcome.COMMITTED : pendingBatch.await()) {
-            case COMMITTED -> ServiceResult.ok(new GrantedValue<>(value, coordinator));
-            // Nothing was written. NO_LEADER makes a caller that waits for a leader retry the
-            // operation.
-            case REJECTED -> ServiceResult.rejected(mayRetry ? noLeader() : coordinatorChanged());
-            case UNKNOWN -> ServiceResult.rejected(coordinatorChanged());
-          };
+          throw CoordinatorErrors.toServiceError(error, cluster.view()).exception();
+      case Decision.Granted<T>(T value) -> {
+        yield switch (pendingBatch == null ? BatchOutcome.COMMITTED : pendingBatch.await()) {
+          case COMMITTED -> new GrantedValue<>(value, coordinator);
+          // Nothing was written. NO_LEADER makes a caller that waits for a leader retry the
+          // operation.
+          case REJECTED -> throw (mayRetry ? noLeader() : coordinatorChanged()).exception();
+          case UNKNOWN -> throw coordinatorChanged().exception();
+        };
+      }
     };
   }
 
@@ -660,12 +663,12 @@ public final class CoordinatorRuntime {
   }
 
   /** Returns an error if the cluster was deleted. */
-  public Optional<ServiceError> checkClusterDeleted() {
-    return DeletionChecks.checkCluster(resolver, cluster);
+  public void checkClusterDeleted() {
+    DeletionChecks.checkCluster(resolver, cluster);
   }
 
   private ServiceError noLeader() {
-    return checkClusterDeleted()
+    return ServiceResult.errorOf(() -> checkClusterDeleted())
         .orElseGet(() -> CoordinatorErrors.noLeader("the group coordinator"));
   }
 

@@ -6,9 +6,9 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupRequest;
@@ -46,10 +46,10 @@ public final class CrossCoordinatorRequests {
       implements NodeQuery<RestoreGroupResponse> {}
 
   private record RestoreGroupResponse(Optional<ErrorCode> errorCode, String detail) {
-    ServiceResult<Done> toResult() {
-      return errorCode.isEmpty()
-          ? ServiceResult.ok(Done.DONE)
-          : ServiceResult.rejected(errorCode.get(), detail);
+    void toResult() {
+      if (errorCode.isPresent()) {
+        throw new ServiceException(errorCode.get(), detail);
+      }
     }
   }
 
@@ -71,7 +71,7 @@ public final class CrossCoordinatorRequests {
         .registerHandler(
             LastSeenRequest.class,
             request ->
-                switch (localLastSeen(request)) {
+                switch (ServiceResult.of(() -> localLastSeen(request))) {
                   case ServiceResult.Ok<LastSeenResponse>(var response) -> response;
                   case ServiceResult.Rejected<LastSeenResponse>(var error) ->
                       throw new IOException(error.detail());
@@ -82,18 +82,18 @@ public final class CrossCoordinatorRequests {
    * Commits a group's offsets for topics that are being restored. Retries across coordinator
    * changes.
    */
-  public ServiceResult<Done> restore(
-      ServingCluster cluster, String group, List<RestoredCommit> commits) {
+  public void restore(ServingCluster cluster, String group, List<RestoredCommit> commits) {
     var request = new RestoreGroupRequest(cluster.name(), group, commits);
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, group);
-    return LeaderRetry.callAcrossCoordinators(
+    LeaderRetry.callAcrossCoordinators(
         cluster,
         () -> {
           ServiceResult<RestoreGroupResponse> response =
               dataGroup.hasRemoteLeader()
-                  ? resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request)
+                  ? ServiceResult.of(
+                      () -> resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request))
                   : ServiceResult.ok(restoreLocally(request));
-          return response.then(RestoreGroupResponse::toResult);
+          return response.then(arg0 -> ServiceResult.ofVoid(() -> arg0.toResult())).orThrow();
         },
         () -> true);
   }
@@ -112,16 +112,19 @@ public final class CrossCoordinatorRequests {
     var reset = new GroupRequest.Reset(request.group(), targets, true);
     LogBounds restoredBounds = partition -> Optional.ofNullable(bounds.get(partition));
     ServiceResult<?> result =
-        resolver
-            .cluster(Optional.of(request.cluster()))
+        ServiceResult.of(() -> resolver.cluster(Optional.of(request.cluster())))
             .then(
                 cluster ->
                     cluster.awaitCurrentView()
-                        ? coordinators
-                            .runtimeFor(cluster, request.group())
-                            .decide(
-                                context ->
-                                    context.http().reset(reset, restoredBounds, context.nowMs()))
+                        ? ServiceResult.of(
+                            () ->
+                                coordinators
+                                    .runtimeFor(cluster, request.group())
+                                    .decide(
+                                        context ->
+                                            context
+                                                .http()
+                                                .reset(reset, restoredBounds, context.nowMs())))
                         : ServiceResult.rejected(CoordinatorErrors.metadataUnavailable(cluster)));
     return result instanceof ServiceResult.Rejected<?>(ServiceError error)
         ? new RestoreGroupResponse(Optional.of(error.code()), error.detail())
@@ -132,40 +135,40 @@ public final class CrossCoordinatorRequests {
    * Returns the time of each member's last contact with the coordinator. Members without a recorded
    * contact are omitted.
    */
-  public ServiceResult<Map<MemberKey, Long>> lastSeenMs(
+  public Map<MemberKey, Long> lastSeenMs(
       ServingCluster cluster, DataGroup dataGroup, Collection<MemberKey> members) {
     var request = new LastSeenRequest(cluster.name(), dataGroup.number(), List.copyOf(members));
     ServiceResult<LastSeenResponse> response =
         dataGroup.hasRemoteLeader()
-            ? resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request)
-            : localLastSeen(request);
-    return response.map(
-        lastSeen ->
-            IntStream.range(0, lastSeen.members().size())
-                .boxed()
-                .collect(Collectors.toMap(lastSeen.members()::get, lastSeen.timesMs()::get)));
+            ? ServiceResult.of(
+                () -> resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request))
+            : ServiceResult.of(() -> localLastSeen(request));
+    LastSeenResponse lastSeen = response.orThrow();
+    return IntStream.range(0, lastSeen.members().size())
+        .boxed()
+        .collect(Collectors.toMap(lastSeen.members()::get, lastSeen.timesMs()::get));
   }
 
-  private ServiceResult<LastSeenResponse> localLastSeen(LastSeenRequest request) {
+  private LastSeenResponse localLastSeen(LastSeenRequest request) {
     ServiceResult<Map<MemberKey, Long>> result =
-        resolver
-            .cluster(Optional.of(request.cluster()))
+        ServiceResult.of(() -> resolver.cluster(Optional.of(request.cluster())))
             .then(
                 cluster ->
-                    coordinators
-                        .runtimeFor(cluster, cluster.dataGroup(request.dataGroup()))
-                        .decide(
-                            context ->
-                                context
-                                    .coordinators()
-                                    .lastSeenMs(request.members(), context.nowMs())))
+                    ServiceResult.of(
+                        () ->
+                            coordinators
+                                .runtimeFor(cluster, cluster.dataGroup(request.dataGroup()))
+                                .decide(
+                                    context ->
+                                        context
+                                            .coordinators()
+                                            .lastSeenMs(request.members(), context.nowMs()))))
             .then(granted -> ServiceResult.ok(granted.value()));
     // The request spans several coordinators, so an error must not cause it to be forwarded.
-    return result
-        .mapError(error -> ServiceError.of(ErrorCode.NO_LEADER, error.detail()).retrySoon())
-        .map(
-            lastSeen ->
-                new LastSeenResponse(
-                    List.copyOf(lastSeen.keySet()), List.copyOf(lastSeen.values())));
+    Map<MemberKey, Long> lastSeen =
+        result
+            .mapError(error -> ServiceError.of(ErrorCode.NO_LEADER, error.detail()).retrySoon())
+            .orThrow();
+    return new LastSeenResponse(List.copyOf(lastSeen.keySet()), List.copyOf(lastSeen.values()));
   }
 }

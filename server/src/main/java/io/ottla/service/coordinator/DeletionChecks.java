@@ -6,7 +6,6 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -17,42 +16,41 @@ public final class DeletionChecks {
   private DeletionChecks() {}
 
   /** Returns an error if the cluster was deleted. */
-  public static Optional<ServiceError> checkCluster(
-      TopicResolver resolver, ServingCluster cluster) {
-    return resolver.serves(cluster)
-        ? Optional.empty()
-        : Optional.of(
-            ServiceError.of(
-                    ErrorCode.CLUSTER_NOT_FOUND, "cluster " + cluster.name() + " was deleted")
-                .inField("cluster"));
+  public static void checkCluster(TopicResolver resolver, ServingCluster cluster) {
+    if (!resolver.serves(cluster)) {
+      throw ServiceError.of(
+              ErrorCode.CLUSTER_NOT_FOUND, "cluster " + cluster.name() + " was deleted")
+          .inField("cluster")
+          .exception();
+    }
   }
 
   /**
    * Returns an error if the topic with this id was deleted. Returns empty if the metadata may be
    * stale.
    */
-  public static Optional<ServiceError> checkTopic(ServingCluster cluster, UUID id, String name) {
+  public static void checkTopic(ServingCluster cluster, UUID id, String name) {
     if (cluster.view().topic(id).isPresent()) {
-      return Optional.empty();
+
+      return;
     }
     boolean isViewCurrent = cluster.isViewCurrent();
-    return isViewCurrent && cluster.view().topic(id).isEmpty()
-        ? Optional.of(topicDeleted(cluster, name))
-        : Optional.empty();
+    if (isViewCurrent && cluster.view().topic(id).isEmpty()) {
+      throw topicDeleted(cluster, name).exception();
+    }
   }
 
   /**
    * Returns an error if all of these topics were deleted. Returns empty if {@code names} is empty
    * or the metadata may be stale.
    */
-  public static Optional<ServiceError> checkAnyTopicExists(
-      ServingCluster cluster, Collection<String> names) {
+  public static void checkAnyTopicExists(ServingCluster cluster, Collection<String> names) {
     boolean isViewCurrent = cluster.isViewCurrent();
     List<String> missing =
         names.stream().filter(name -> cluster.view().topic(name).isEmpty()).toList();
-    return isViewCurrent && !missing.isEmpty() && missing.size() == names.size()
-        ? Optional.of(topicDeleted(cluster, missing.getFirst()))
-        : Optional.empty();
+    if (isViewCurrent && !missing.isEmpty() && missing.size() == names.size()) {
+      throw topicDeleted(cluster, missing.getFirst()).exception();
+    }
   }
 
   private static ServiceError topicDeleted(ServingCluster cluster, String name) {

@@ -198,29 +198,33 @@ public final class GroupCoordinators implements AutoCloseable {
     }
     try {
       ServiceResult<GrantedValue<RemovedMembers>> result =
-          runtime.decideNow(
-              context ->
-                  context
-                      .http()
-                      .tick(
-                          context.topics(),
-                          context.nowMs(),
-                          runtime.isUnderPressure(),
-                          context.ageMs()));
+          ServiceResult.of(
+              () ->
+                  runtime.decideNow(
+                      context ->
+                          context
+                              .http()
+                              .tick(
+                                  context.topics(),
+                                  context.nowMs(),
+                                  runtime.isUnderPressure(),
+                                  context.ageMs())));
       if (result
           instanceof
           ServiceResult.Ok<GrantedValue<RemovedMembers>>(GrantedValue<RemovedMembers> granted)) {
         granted.value().members().forEach(member -> deleteConsumer(cluster, member));
       }
-      runtime.decideNow(
-          context ->
-              context
-                  .coordinators()
-                  .tick(
-                      context.topics(),
-                      context.nowMs(),
-                      runtime.isUnderPressure(),
-                      context.ageMs()));
+      ServiceResult.of(
+          () ->
+              runtime.decideNow(
+                  context ->
+                      context
+                          .coordinators()
+                          .tick(
+                              context.topics(),
+                              context.nowMs(),
+                              runtime.isUnderPressure(),
+                              context.ageMs())));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to expire consumer sessions: cluster={}", cluster.name(), e);
     }
@@ -229,10 +233,11 @@ public final class GroupCoordinators implements AutoCloseable {
   /** Deletes the consumer of a member that was removed from its group. */
   public void deleteConsumer(ServingCluster cluster, MemberKey member) {
     LOG.info("deleting consumer: group={} consumer={}", member.group(), member.memberId());
-    ConsumerRegistration.unregister(cluster, Long.parseLong(member.memberId()));
+    ServiceResult.of(
+        () -> ConsumerRegistration.unregister(cluster, Long.parseLong(member.memberId())));
     // A concurrent poll may have rejoined the group. Now that the consumer is unregistered, no new
     // poll can.
-    leave(cluster, member);
+    ServiceResult.ofVoid(() -> leave(cluster, member));
   }
 
   /**
@@ -240,16 +245,16 @@ public final class GroupCoordinators implements AutoCloseable {
    * asynchronously if the request failed, since the client never receives its id. If the request
    * must be forwarded to another node, the consumer is kept and its id is attached to the error.
    */
-  public <T> ServiceResult<T> deleteConsumerOnError(
-      ConsumerRef newConsumer, ServiceResult<T> result) {
+  public <T> T deleteConsumerOnError(ConsumerRef newConsumer, ServiceResult<T> result) {
     if (result instanceof ServiceResult.Rejected<T>(ServiceError error)) {
       String group = newConsumer.consumer().group();
       if (error.requiresForwarding()) {
-        return ServiceResult.rejected(
-            error.with(
+        throw error
+            .with(
                 new ErrorDetail.ForwardToNode(
                     dataGroupOf(newConsumer.cluster(), group)::leaderNode,
-                    OptionalLong.of(newConsumer.consumer().id()))));
+                    OptionalLong.of(newConsumer.consumer().id())))
+            .exception();
       }
       Thread.ofVirtual()
           .name("delete-consumer")
@@ -258,20 +263,22 @@ public final class GroupCoordinators implements AutoCloseable {
                   deleteConsumer(
                       newConsumer.cluster(), new MemberKey(group, newConsumer.memberId())));
     }
-    return result;
+    return result.orThrow();
   }
 
   /** Removes a member from its group. Also succeeds if it never joined or has already left. */
-  public ServiceResult<Done> leave(ServingCluster cluster, MemberKey member) {
+  public void leave(ServingCluster cluster, MemberKey member) {
     var leave = new GroupRequest.Leave(member.group(), member.memberId());
     ServiceResult<Done> result =
-        runtimeFor(cluster, member.group())
-            .decide(context -> context.http().leave(leave, context.topics()))
+        ServiceResult.of(
+                () ->
+                    runtimeFor(cluster, member.group())
+                        .decide(context -> context.http().leave(leave, context.topics())))
             .then(_ -> ServiceResult.ok(Done.DONE));
-    return result instanceof ServiceResult.Rejected<Done>(ServiceError error)
-            && (error.code() == ErrorCode.NOT_ASSIGNED || error.code() == ErrorCode.GROUP_PROTOCOL)
-        ? ServiceResult.ok(Done.DONE)
-        : result;
+    if (!(result instanceof ServiceResult.Rejected<Done>(ServiceError error))
+        || error.code() != ErrorCode.NOT_ASSIGNED && error.code() != ErrorCode.GROUP_PROTOCOL) {
+      result.orThrow();
+    }
   }
 
   @Override

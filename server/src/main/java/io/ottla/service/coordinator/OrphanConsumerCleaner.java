@@ -38,7 +38,8 @@ final class OrphanConsumerCleaner {
       }
     }
     for (long id : orphanIds) {
-      if (ConsumerRegistration.unregister(cluster, id) instanceof ServiceResult.Rejected<?>) {
+      if (ServiceResult.of(() -> ConsumerRegistration.unregister(cluster, id))
+          instanceof ServiceResult.Rejected<?>) {
         return;
       }
       LOG.info("deleted orphan consumer: cluster={} consumer={}", cluster.name(), id);

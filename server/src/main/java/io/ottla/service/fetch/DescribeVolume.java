@@ -48,26 +48,25 @@ public final class DescribeVolume {
   }
 
   /** Returns the histogram. Retries for a few seconds if a partition has no available replica. */
-  public ServiceResult<Volume> describe(VolumeRequest request) {
-    return resolver
-        .topic(request.cluster(), request.topic())
-        .then(
-            topicRef -> {
-              Optional<ServiceError> error =
-                  request.partition().isPresent()
-                      ? ConsumerLookup.validatePartition(
-                          topicRef.topic(), request.partition().getAsInt())
-                      : Optional.empty();
-              return error.isPresent()
-                  ? ServiceResult.rejected(error.get())
-                  : LeaderRetry.call(topicRef.cluster(), () -> describe(topicRef, request));
-            });
+  public Volume describe(VolumeRequest request) {
+    TopicRef topicRef = resolver.topic(request.cluster(), request.topic());
+    Optional<ServiceError> error =
+        request.partition().isPresent()
+            ? ServiceResult.errorOf(
+                () ->
+                    ConsumerLookup.validatePartition(
+                        topicRef.topic(), request.partition().getAsInt()))
+            : Optional.empty();
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return LeaderRetry.call(topicRef.cluster(), () -> describe(topicRef, request));
   }
 
   /** A partition and the replica to read it from. */
   private record PartitionSource(int partition, PartitionReader reader) {}
 
-  private ServiceResult<Volume> describe(TopicRef topicRef, VolumeRequest request) {
+  private Volume describe(TopicRef topicRef, VolumeRequest request) {
     Topic topic = topicRef.topic();
     List<PartitionSource> sources = new ArrayList<>();
     int[] partitions =
@@ -78,7 +77,7 @@ public final class DescribeVolume {
       DataGroup group = topicRef.cluster().dataGroup(topic.groupOfPartition().get(partition));
       Optional<PartitionReader> reader = group.anyReader();
       if (reader.isEmpty()) {
-        return ServiceResult.rejected(group.readBarrierError().orElse(noLeader(topic, partition)));
+        throw group.readBarrierError().orElse(noLeader(topic, partition)).exception();
       }
       sources.add(new PartitionSource(partition, reader.get()));
     }
@@ -89,11 +88,11 @@ public final class DescribeVolume {
       sinceMs = untilMs - DEFAULT_RANGE_MS; // all events are after the end time
     }
     if (sinceMs >= untilMs) {
-      return ServiceResult.rejected(
-          ServiceError.of(
-                  ErrorCode.INVALID_REQUEST,
-                  "\"since\" must be before \"until\": got %d and %d".formatted(sinceMs, untilMs))
-              .inField("since"));
+      throw ServiceError.of(
+              ErrorCode.INVALID_REQUEST,
+              "\"since\" must be before \"until\": got %d and %d".formatted(sinceMs, untilMs))
+          .inField("since")
+          .exception();
     }
     return countEvents(topic, sources, new Buckets(sinceMs, untilMs, request.buckets()));
   }
@@ -146,8 +145,7 @@ public final class DescribeVolume {
     }
   }
 
-  private static ServiceResult<Volume> countEvents(
-      Topic topic, List<PartitionSource> sources, Buckets buckets) {
+  private static Volume countEvents(Topic topic, List<PartitionSource> sources, Buckets buckets) {
     List<Long> boundaries = buckets.boundaries();
     long[] counts = new long[boundaries.size() - 1];
     for (PartitionSource source : sources) {
@@ -157,23 +155,22 @@ public final class DescribeVolume {
             source.reader.histogram(
                 topic.id(), source.partition, boundaries, MAX_LOOKUPS / sources.size());
       } catch (LeaderCallException e) {
-        return ServiceResult.rejected(e.error());
+        throw e.error().exception();
       } catch (IOException e) {
         histogram = Optional.empty();
       }
       if (histogram.isEmpty()) {
-        return ServiceResult.rejected(noLeader(topic, source.partition));
+        throw noLeader(topic, source.partition).exception();
       }
       for (int i = 0; i < counts.length; i++) {
         counts[i] += histogram.get().get(i);
       }
     }
-    return ServiceResult.ok(
-        new Volume(
-            topic.name(),
-            buckets.sinceMs,
-            buckets.untilMs,
-            buckets.bucketMs,
-            Arrays.stream(counts).boxed().toList()));
+    return new Volume(
+        topic.name(),
+        buckets.sinceMs,
+        buckets.untilMs,
+        buckets.bucketMs,
+        Arrays.stream(counts).boxed().toList());
   }
 }

@@ -2,7 +2,7 @@ package io.ottla.service.fetch;
 
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.reader.BatchReader;
 
 /**
@@ -27,16 +27,16 @@ public final class FetchEvents {
    * Fetches records, blocking until at least one is available or the request's {@code maxWait}
    * expires.
    */
-  public ServiceResult<FetchResult> fetch(FetchRequest request) {
-    return PartitionTailer.open(resolver, request, batchReader).then(FetchEvents::readOnce);
+  public FetchResult fetch(FetchRequest request) {
+    return readOnce(PartitionTailer.open(resolver, request, batchReader));
   }
 
-  private static ServiceResult<FetchResult> readOnce(PartitionTailer openTailer) {
+  private static FetchResult readOnce(PartitionTailer openTailer) {
     try (PartitionTailer tailer = openTailer) {
       return tailer.poll();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+      throw new ServiceException(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 }

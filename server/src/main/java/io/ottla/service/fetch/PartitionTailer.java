@@ -100,69 +100,71 @@ public final class PartitionTailer implements AutoCloseable {
   }
 
   /** Opens a tailer at the requested start position. The caller must close it. */
-  public static ServiceResult<PartitionTailer> open(
+  public static PartitionTailer open(
       ReadResolver resolver, FetchRequest request, BatchReader batchReader) {
     return open(resolver, request, batchReader, false);
   }
 
   /** Like {@link #open}, but also accepts the cursor of a deleted topic; see {@link #topicId}. */
-  public static ServiceResult<PartitionTailer> openForStream(
+  public static PartitionTailer openForStream(
       ReadResolver resolver, FetchRequest request, BatchReader batchReader) {
     return open(resolver, request, batchReader, true);
   }
 
-  private static ServiceResult<PartitionTailer> open(
+  private static PartitionTailer open(
       ReadResolver resolver, FetchRequest request, BatchReader batchReader, boolean isStream) {
-    return resolver
-        .topic(request.cluster(), request.topic(), request.filter())
-        .then(
-            topicRef -> {
-              Optional<ServiceError> error =
-                  validateTopicId(topicRef.topic(), request)
-                      .or(
-                          () ->
-                              request
-                                  .cursor()
-                                  .flatMap(cursor -> validateCursor(cursor, topicRef, isStream)))
-                      .or(
-                          () ->
-                              ConsumerLookup.validatePartition(
-                                  topicRef.topic(), request.partition()));
-              return error.isPresent()
-                  ? ServiceResult.rejected(error.get())
-                  : request
-                      .limits()
-                      .reserveReaderMemory(topicRef.filter().memoryBytes())
-                      .map(_ -> new PartitionTailer(resolver, topicRef, request, batchReader));
-            });
+    ReadableTopic topicRef = resolver.topic(request.cluster(), request.topic(), request.filter());
+    Optional<ServiceError> error =
+        ServiceResult.errorOf(() -> validateTopicId(topicRef.topic(), request))
+            .or(
+                () ->
+                    request
+                        .cursor()
+                        .flatMap(
+                            cursor ->
+                                ServiceResult.errorOf(
+                                    () -> validateCursor(cursor, topicRef, isStream))))
+            .or(
+                () ->
+                    ServiceResult.errorOf(
+                        () ->
+                            ConsumerLookup.validatePartition(
+                                topicRef.topic(), request.partition())));
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    request.limits().reserveReaderMemory(topicRef.filter().memoryBytes());
+    return new PartitionTailer(resolver, topicRef, request, batchReader);
   }
 
-  private static Optional<ServiceError> validateTopicId(Topic topic, FetchRequest request) {
-    return request
-        .topicId()
-        .filter(id -> !id.equals(topic.id()))
-        .map(
-            id ->
-                ServiceError.of(
-                        ErrorCode.TOPIC_NOT_FOUND,
-                        "topic %s was recreated: its id is %s, not %s"
-                            .formatted(topic.name(), topic.id(), id))
-                    .inField("topic_id"));
+  private static void validateTopicId(Topic topic, FetchRequest request) {
+    ServiceResult.throwIfPresent(
+        request
+            .topicId()
+            .filter(id -> !id.equals(topic.id()))
+            .map(
+                id ->
+                    ServiceError.of(
+                            ErrorCode.TOPIC_NOT_FOUND,
+                            "topic %s was recreated: its id is %s, not %s"
+                                .formatted(topic.name(), topic.id(), id))
+                        .inField("topic_id")));
   }
 
-  private static Optional<ServiceError> validateCursor(
+  private static void validateCursor(
       PartitionCursor cursor, ReadableTopic source, boolean isStream) {
     UUID id = cursor.topicId();
     if (id.equals(source.topic().id())) {
-      return Optional.empty();
+
+      return;
     }
     // The cursor may come from a node that has already seen a newer topic.
     if (!source.cluster().canResolve(view -> view.topic(id).isPresent())) {
-      return Optional.of(source.cluster().staleViewError());
+      throw source.cluster().staleViewError().exception();
     }
-    return isStream && source.cluster().view().topic(id).isEmpty()
-        ? Optional.empty()
-        : Optional.of(source.foreignCursorError());
+    if (!isStream || source.cluster().view().topic(id).isPresent()) {
+      throw source.foreignCursorError().exception();
+    }
   }
 
   /** Returns the id of the topic. If the cursor has another, the caller must {@link #restart}. */
@@ -178,42 +180,38 @@ public final class PartitionTailer implements AutoCloseable {
    * maxWait} expires, the filter's scan limit is reached or {@link #cancel} is called. An
    * unavailable replica is retried for up to two seconds, even if {@code maxWait} is shorter.
    */
-  public ServiceResult<FetchResult> next(Duration maxWait) throws InterruptedException {
+  public FetchResult next(Duration maxWait) throws InterruptedException {
     return next(maxWait, false);
   }
 
-  private ServiceResult<FetchResult> next(Duration maxWait, boolean pacesFirstRead)
-      throws InterruptedException {
+  private FetchResult next(Duration maxWait, boolean pacesFirstRead) throws InterruptedException {
     long startNanos = System.nanoTime();
     scan = scan.next();
     for (boolean isPaced = pacesFirstRead; ; isPaced = false) {
-      Optional<ServiceError> deletionError = resolver.checkDeleted(cluster, topic);
-      if (deletionError.isPresent()) {
-        return ServiceResult.rejected(deletionError.get());
-      }
+      resolver.checkDeleted(cluster, topic);
       Optional<ServiceResult<FetchResult>> outcome = isPaced ? tryReadPaced() : tryRead();
       long waitedNanos = System.nanoTime() - startNanos;
       long remainingNanos = maxWait.toNanos() - waitedNanos;
       if (outcome.isPresent()) {
         if (cancelled || isComplete() || scan.isLimitReached() || !isEmpty(outcome.get())) {
-          return outcome.get();
+          return outcome.get().orThrow();
         }
         if (stoppedAfterGap(outcome.get())) {
           continue; // there may be a record after the gap
         }
         if (remainingNanos <= 0) {
-          return outcome.get();
+          return outcome.get().orThrow();
         }
         scan.onEmptyPass();
         waiter.await(remainingNanos);
       } else if ((!cluster.isMultiNode() && selectSource().isEmpty())
           || waitedNanos >= RETRY_TIMEOUT_NANOS) {
-        return ServiceResult.rejected(
-            callError
-                .or(cluster.dataGroup(topic, request.partition())::readBarrierError)
-                .orElse(
-                    CoordinatorErrors.noLeader(
-                        "partition " + request.partition() + " of topic " + topic.name())));
+        throw callError
+            .or(cluster.dataGroup(topic, request.partition())::readBarrierError)
+            .orElse(
+                CoordinatorErrors.noLeader(
+                    "partition " + request.partition() + " of topic " + topic.name()))
+            .exception();
       } else {
         waiter.await(RETRY_BACKOFF_NANOS);
       }
@@ -221,7 +219,7 @@ public final class PartitionTailer implements AutoCloseable {
   }
 
   /** Like {@link #next(Duration)}, for the only read of a poll. See {@link LongPollPacer}. */
-  ServiceResult<FetchResult> poll() throws InterruptedException {
+  FetchResult poll() throws InterruptedException {
     return next(request.limits().maxWait(), cluster.isMultiNode() && nextOffset.isPresent());
   }
 

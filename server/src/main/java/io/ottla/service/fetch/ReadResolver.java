@@ -7,7 +7,7 @@ import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.coordinator.DeletionChecks;
@@ -67,28 +67,19 @@ public final class ReadResolver {
    * Looks up a topic like {@link TopicResolver#topic}. A grant whose filter is not configured
    * allows nothing.
    */
-  public ServiceResult<ReadableTopic> topic(
-      Optional<String> cluster, String topic, Optional<Filter> requested) {
-    return resolver
-        .topic(cluster, topic)
-        .then(
-            found ->
-                restrict(found, requested)
-                    .map(
-                        filter ->
-                            new ReadableTopic(
-                                found.cluster(),
-                                found.topic(),
-                                filter,
-                                resolver.authorization().permissions())));
+  public ReadableTopic topic(Optional<String> cluster, String topic, Optional<Filter> requested) {
+    TopicRef found = resolver.topic(cluster, topic);
+    ReadFilter filter = restrict(found, requested);
+    return new ReadableTopic(
+        found.cluster(), found.topic(), filter, resolver.authorization().permissions());
   }
 
-  private ServiceResult<ReadFilter> restrict(TopicRef found, Optional<Filter> requested) {
+  private ReadFilter restrict(TopicRef found, Optional<Filter> requested) {
     Permissions permissions = resolver.authorization().permissions();
     Optional<List<String>> names =
         permissions.readFilters(found.cluster().name(), found.topic().name());
     if (names.isEmpty()) {
-      return ServiceResult.ok(ReadFilter.of(requested));
+      return ReadFilter.of(requested);
     }
     List<Filter> granted =
         names.get().stream()
@@ -96,17 +87,18 @@ public final class ReadResolver {
             .filter(namedFilters::containsKey)
             .map(name -> namedFilters.get(name).withClaims(permissions.claims()))
             .toList();
-    return granted.isEmpty()
-        ? ServiceResult.rejected(
-            ErrorCode.FORBIDDEN,
-            "the read grant names a filter that is not in this server's filters setting: "
-                + String.join(", ", names.get()))
-        : ServiceResult.ok(new ReadFilter(Optional.of(granted), requested));
+    if (granted.isEmpty()) {
+      throw new ServiceException(
+          ErrorCode.FORBIDDEN,
+          "the read grant names a filter that is not in this server's filters setting: "
+              + String.join(", ", names.get()));
+    }
+    return new ReadFilter(Optional.of(granted), requested);
   }
 
   /** Returns an error if the topic or its cluster has been deleted since it was resolved. */
-  public Optional<ServiceError> checkDeleted(ServingCluster cluster, Topic topic) {
-    return DeletionChecks.checkCluster(resolver, cluster)
-        .or(() -> DeletionChecks.checkTopic(cluster, topic.id(), topic.name()));
+  public void checkDeleted(ServingCluster cluster, Topic topic) {
+    DeletionChecks.checkCluster(resolver, cluster);
+    DeletionChecks.checkTopic(cluster, topic.id(), topic.name());
   }
 }

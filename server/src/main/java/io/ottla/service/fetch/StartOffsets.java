@@ -59,26 +59,26 @@ public final class StartOffsets {
    * that starts at the earliest offset is omitted, since it can safely be resolved later. Any other
    * position could have moved by then, so the entire call fails with {@code NO_LEADER}.
    */
-  public static ServiceResult<Map<TopicPartition, Long>> resolve(
+  public static Map<TopicPartition, Long> resolve(
       ServingCluster cluster, Map<TopicPartition, StartFrom> starts) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
     LeaderOffsets leaders = LeaderOffsets.now(cluster);
     for (Map.Entry<TopicPartition, StartFrom> start : starts.entrySet()) {
       TopicPartition partition = start.getKey();
-      switch (resolveOnLeader(leaders, partition, start.getValue())) {
+      switch (ServiceResult.of(() -> resolveOnLeader(leaders, partition, start.getValue()))) {
         case ServiceResult.Ok<Long>(Long offset) -> offsets.put(partition, offset);
         case ServiceResult.Rejected<Long>(var error) -> {
           if (!start.getValue().equals(StartFrom.EARLIEST)) {
-            return ServiceResult.rejected(error);
+            throw error.exception();
           }
         }
       }
     }
-    return ServiceResult.ok(offsets);
+    return offsets;
   }
 
   /** Resolves a start position on the partition's leader. Any error is retriable. */
-  public static ServiceResult<Long> resolveOnLeader(
+  public static Long resolveOnLeader(
       LeaderOffsets leaders, TopicPartition partition, StartFrom from) {
     Optional<PartitionReader> leader = leaders.leaderReader(partition);
     try {
@@ -86,13 +86,14 @@ public final class StartOffsets {
           leader.isEmpty()
               ? OptionalLong.empty()
               : resolve(leader.get(), partition.topicId(), partition.partition(), from);
-      return offset.isPresent()
-          ? ServiceResult.ok(offset.getAsLong())
-          : ServiceResult.rejected(CoordinatorErrors.unreadable(leaders.cluster(), partition));
+      if (!offset.isPresent()) {
+        throw CoordinatorErrors.unreadable(leaders.cluster(), partition).exception();
+      }
+      return offset.getAsLong();
     } catch (LeaderCallException e) {
-      return ServiceResult.rejected(e.error());
+      throw e.error().exception();
     } catch (BucketUnavailableException e) {
-      return ServiceResult.rejected(TieredTopics.toError(e));
+      throw TieredTopics.toError(e).exception();
     }
   }
 

@@ -61,12 +61,9 @@ public final class DescribeHistory {
       List<Optional<Long>> consumed) {}
 
   /** Returns the combined traffic of the cluster's topics that the principal may see. */
-  public ServiceResult<History<TrafficSample>> clusterTraffic(Optional<String> cluster) {
-    return resolver
-        .cluster(cluster)
-        .then(
-            servingCluster ->
-                ServiceResult.ok(buildHistory(servingCluster, visibleTraffic(servingCluster))));
+  public History<TrafficSample> clusterTraffic(Optional<String> cluster) {
+    ServingCluster servingCluster = resolver.cluster(cluster);
+    return buildHistory(servingCluster, visibleTraffic(servingCluster));
   }
 
   private Function<ClusterActivity, Optional<TrafficSample>> visibleTraffic(
@@ -84,40 +81,33 @@ public final class DescribeHistory {
   }
 
   /** Returns the traffic of a topic. */
-  public ServiceResult<History<TrafficSample>> topicTraffic(
-      Optional<String> cluster, String topic) {
-    return resolver
-        .topic(cluster, topic)
-        .then(
-            topicRef ->
-                ServiceResult.ok(
-                    buildHistory(
-                        topicRef.cluster(), activity -> activity.ofTopic(topicRef.topic().id()))));
+  public History<TrafficSample> topicTraffic(Optional<String> cluster, String topic) {
+    TopicResolver.TopicRef topicRef = resolver.topic(cluster, topic);
+    return buildHistory(topicRef.cluster(), activity -> activity.ofTopic(topicRef.topic().id()));
   }
 
   /**
    * Returns a group's progress. All values are empty unless the principal may see all of the
    * group's topics.
    */
-  public ServiceResult<GroupHistory> groupProgress(Optional<String> cluster, String group) {
-    return resolver
-        .cluster(cluster)
-        .then(
-            servingCluster -> {
-              Optional<ServiceError> forbidden =
-                  resolver.authorization().checkGroup(servingCluster, group);
-              return forbidden.isPresent()
-                  ? ServiceResult.rejected(forbidden.get())
-                  : LeaderRetry.call(servingCluster, () -> findGroup(servingCluster, group))
-                      .map(found -> groupHistory(servingCluster, found));
-            });
+  public GroupHistory groupProgress(Optional<String> cluster, String group) {
+    ServingCluster servingCluster = resolver.cluster(cluster);
+    Optional<ServiceError> forbidden =
+        ServiceResult.errorOf(() -> resolver.authorization().checkGroup(servingCluster, group));
+    if (forbidden.isPresent()) {
+      throw forbidden.get().exception();
+    }
+    Group found = LeaderRetry.call(servingCluster, () -> findGroup(servingCluster, group));
+    return groupHistory(servingCluster, found);
   }
 
   private GroupHistory groupHistory(ServingCluster cluster, Group group) {
     // Only the totals over all topics are recorded, so they cannot be filtered by permission.
     List<String> topics = List.copyOf(new GroupLags(cluster).lagByTopic(group).keySet());
     boolean isAuthorized =
-        resolver.authorization().checkTopics(cluster.name(), topics, group.name()).isEmpty();
+        ServiceResult.errorOf(
+                () -> resolver.authorization().checkTopics(cluster.name(), topics, group.name()))
+            .isEmpty();
     Set<UUID> topicIds =
         topics.stream()
             .flatMap(name -> cluster.view().topic(name).stream())
@@ -142,16 +132,12 @@ public final class DescribeHistory {
     return new GroupHistory(history.untilMs(), lag, published, consumed);
   }
 
-  private static ServiceResult<Group> findGroup(ServingCluster cluster, String name) {
-    return GroupCoordinators.dataGroupOf(cluster, name)
-        .consumerGroup(name)
-        .then(
-            group ->
-                group
-                    .map(ServiceResult::ok)
-                    .orElseGet(
-                        () ->
-                            ServiceResult.rejected(DescribeOffsets.groupNotFound(cluster, name))));
+  private static Group findGroup(ServingCluster cluster, String name) {
+    Optional<Group> group = GroupCoordinators.dataGroupOf(cluster, name).consumerGroup(name);
+    return group
+        .map(ServiceResult::ok)
+        .orElseGet(() -> ServiceResult.rejected(DescribeOffsets.groupNotFound(cluster, name)))
+        .orThrow();
   }
 
   private <T> History<T> buildHistory(

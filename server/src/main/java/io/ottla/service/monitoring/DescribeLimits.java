@@ -53,14 +53,12 @@ public final class DescribeLimits {
    *
    * @param cluster empty for the default cluster
    */
-  public ServiceResult<LimitsReport> describe(Optional<String> cluster) {
-    return deployment
-        .cluster(cluster)
-        .then(
-            found ->
-                found.awaitCurrentView()
-                    ? ServiceResult.ok(describe(found))
-                    : ServiceResult.rejected(CoordinatorErrors.metadataUnavailable(found)));
+  public LimitsReport describe(Optional<String> cluster) {
+    ServingCluster found = deployment.cluster(cluster);
+    if (!found.awaitCurrentView()) {
+      throw CoordinatorErrors.metadataUnavailable(found).exception();
+    }
+    return describe(found);
   }
 
   private static LimitsReport describe(ServingCluster cluster) {
@@ -70,7 +68,7 @@ public final class DescribeLimits {
     List<Integer> unavailable = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
       Optional<List<StateUsage>> response =
-          group.queryLeader(new LeaderQuery.ReportUsage()).toOptional();
+          ServiceResult.of(() -> group.queryLeader(new LeaderQuery.ReportUsage())).toOptional();
       if (response.isEmpty()) {
         unavailable.add(group.number());
       }

@@ -6,7 +6,6 @@ import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster.OfflineState;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.monitoring.HealthProblem.Resource;
 import io.ottla.service.monitoring.HealthProblem.ResourceType;
@@ -90,10 +89,12 @@ public final class DescribeProblems {
    *
    * @param securityWarnings what is insecure about this server's configuration
    */
-  public ServiceResult<ProblemList> list(ProblemScope scope, List<String> securityWarnings) {
-    return scope.cluster().isPresent()
-        ? resolver.cluster(scope.cluster()).map(_ -> check(scope, securityWarnings))
-        : ServiceResult.ok(check(scope, securityWarnings));
+  public ProblemList list(ProblemScope scope, List<String> securityWarnings) {
+    if (scope.cluster().isPresent()) {
+      resolver.cluster(scope.cluster());
+      return check(scope, securityWarnings);
+    }
+    return check(scope, securityWarnings);
   }
 
   private ProblemList check(ProblemScope scope, List<String> securityWarnings) {

@@ -1,6 +1,7 @@
 package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.model.Group;
 import java.util.Comparator;
 import java.util.List;
@@ -27,7 +28,12 @@ final class NamedGroups {
 
   private static Stream<Group> allGroups(ServingCluster cluster) {
     return cluster.dataGroups().stream()
-        .flatMap(group -> group.consumerGroups().toOptional().orElse(List.of()).stream());
+        .flatMap(
+            group ->
+                ServiceResult.of(() -> group.consumerGroups())
+                    .toOptional()
+                    .orElse(List.of())
+                    .stream());
   }
 
   /** Returns only the groups that this process coordinates. */

@@ -10,6 +10,7 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.platform.disk.ByteSizes;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.consumer.GroupLags;
@@ -192,9 +193,11 @@ public final class NodeChecks {
 
   /** Only clusters monitor their disks, so this blocks for the data directories. */
   private Optional<HealthProblem> noSpaceForACluster(Resource node, String subject) {
-    return deployment
-        .diskReserve()
-        .checkFreeSpace(deployment.disk(), deployment.dataDirectories())
+    return ServiceResult.errorOf(
+            () ->
+                deployment
+                    .diskReserve()
+                    .checkFreeSpace(deployment.disk(), deployment.dataDirectories()))
         .map(error -> "%s cannot create a cluster: %s.".formatted(subject, error.detail()))
         .map(summary -> HealthProblem.of(ProblemKind.PUBLISHING_REJECTED, node, summary))
         .map(problem -> problem.withRemedy("Free space on that disk, or lower disk_reserve."));

@@ -43,13 +43,13 @@ final class QueueChecks {
     boolean mayWait = cluster.reasonsNotReady().isEmpty();
     boolean isComplete = true;
     for (ServedQueue queue : ServedQueue.batched(queues)) {
-      ServiceResult<QueueCounts> counts = queue.counts();
+      ServiceResult<QueueCounts> counts = ServiceResult.of(() -> queue.counts());
       if (counts instanceof ServiceResult.Rejected<?> && mayWait && isComplete) {
-        counts = queue.awaitLeaders(ServedQueue::counts);
+        counts = ServiceResult.of(() -> queue.awaitLeaders(ServedQueue::counts));
       }
       WebhookState state = states.getOrDefault(queue.queue().id(), WebhookState.SENDING);
       Optional<List<HealthProblem>> found =
-          counts.then(total -> check(queue, total, state)).toOptional();
+          counts.then(total -> ServiceResult.of(() -> check(queue, total, state))).toOptional();
       if (found.isPresent()) {
         problems.addAll(found.get());
       } else if (queue.refresh().isPresent()) {
@@ -71,10 +71,10 @@ final class QueueChecks {
     return queue.queue().webhook().isPresent();
   }
 
-  private static ServiceResult<List<HealthProblem>> check(
+  private static List<HealthProblem> check(
       ServedQueue queue, QueueCounts counts, WebhookState state) {
-    return QueueHealth.query(queue, counts)
-        .map(health -> withFailedJobs(queue, counts, conditionOf(queue, health, state)));
+    QueueHealth health = QueueHealth.query(queue, counts);
+    return withFailedJobs(queue, counts, conditionOf(queue, health, state));
   }
 
   private static List<HealthProblem> withFailedJobs(
@@ -157,8 +157,7 @@ final class QueueChecks {
 
   /** Returns the time of an activity, or empty if no leader has seen it since it started. */
   private static Optional<Instant> lastSeen(ServedQueue queue, ToLongFunction<LastSeen> timeMs) {
-    return queue
-        .lastSeen()
+    return ServiceResult.of(() -> queue.lastSeen())
         .toOptional()
         .map(timeMs::applyAsLong)
         .filter(epochMs -> epochMs > 0)

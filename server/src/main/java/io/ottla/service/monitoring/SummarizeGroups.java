@@ -2,7 +2,6 @@ package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.DescribeConsumerGroups;
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription.Summary;
@@ -65,16 +64,13 @@ public final class SummarizeGroups {
    *
    * @param topic if present, restricts both the groups and their lag to this topic
    */
-  public ServiceResult<List<GroupSummary>> list(
+  public List<GroupSummary> list(
       Optional<String> cluster, GroupFilter filter, Optional<String> topic) {
-    return groups
-        .list(cluster, filter, servingCluster -> summarizer(servingCluster, topic))
-        .then(
-            summaries ->
-                ServiceResult.ok(
-                    summaries.stream()
-                        .filter(summary -> topic.isEmpty() || !summary.topics().isEmpty())
-                        .toList()));
+    List<GroupSummary> summaries =
+        groups.list(cluster, filter, servingCluster -> summarizer(servingCluster, topic));
+    return summaries.stream()
+        .filter(summary -> topic.isEmpty() || !summary.topics().isEmpty())
+        .toList();
   }
 
   private Function<Group, GroupSummary> summarizer(

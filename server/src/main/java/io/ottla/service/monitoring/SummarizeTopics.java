@@ -3,7 +3,6 @@ package io.ottla.service.monitoring;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.Interval;
@@ -40,16 +39,14 @@ public final class SummarizeTopics {
    * Lists the topics of one cluster, or of all clusters if none is given, sorted by cluster and
    * name.
    */
-  public ServiceResult<List<TopicSummary>> list(Optional<String> cluster) {
+  public List<TopicSummary> list(Optional<String> cluster) {
     if (cluster.isPresent()) {
-      return resolver
-          .cluster(cluster)
-          .then(servingCluster -> ServiceResult.ok(list(servingCluster)));
+      ServingCluster servingCluster = resolver.cluster(cluster);
+      return list(servingCluster);
     }
-    return ServiceResult.ok(
-        resolver.clusters().stream()
-            .flatMap(servingCluster -> list(servingCluster).stream())
-            .toList());
+    return resolver.clusters().stream()
+        .flatMap(servingCluster -> list(servingCluster).stream())
+        .toList();
   }
 
   private List<TopicSummary> list(ServingCluster cluster) {

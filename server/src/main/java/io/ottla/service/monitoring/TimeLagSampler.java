@@ -149,8 +149,10 @@ public final class TimeLagSampler implements AutoCloseable {
     Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
     DescribeOffsets.consumedPartitions(group)
         .forEach(partition -> partitions.put(partition, OptionalLong.empty()));
-    if (DescribeOffsets.progress(
-            cluster, new GroupPositions(group, partitions), AuthorizationContext.UNLIMITED)
+    if (ServiceResult.of(
+            () ->
+                DescribeOffsets.progress(
+                    cluster, new GroupPositions(group, partitions), AuthorizationContext.UNLIMITED))
         instanceof ServiceResult.Ok<OffsetsResult>(OffsetsResult progress)) {
       for (PartitionProgress partition : progress.partitions()) {
         LagKey key = new LagKey(group.name(), partition.topic());

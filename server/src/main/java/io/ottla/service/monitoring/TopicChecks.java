@@ -3,6 +3,7 @@ package io.ottla.service.monitoring;
 import io.ottla.cluster.api.ErasureStatus;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.monitoring.HealthProblem.Resource;
 import io.ottla.service.monitoring.HealthProblem.ResourceType;
@@ -48,7 +49,7 @@ final class TopicChecks {
 
   private static List<HealthProblem> transactionProblems(Cluster cluster, TopicResolver resolver) {
     Optional<List<TransactionDescription>> open =
-        new DescribeTransactions(resolver).list(cluster).toOptional();
+        ServiceResult.of(() -> new DescribeTransactions(resolver).list(cluster)).toOptional();
     if (open.isEmpty()) {
       return List.of(notChecked(cluster));
     }

@@ -3,6 +3,7 @@ package io.ottla.service.produce;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
@@ -57,8 +58,9 @@ public final class AllocateProducerId {
    * Returns an id that has never been allocated in the cluster. Blocks if more ids must be
    * reserved.
    */
-  public ServiceResult<Long> allocate(String cluster) {
-    return resolver.cluster(Optional.of(cluster)).then(this::allocateNext).map(this::bindToOwner);
+  public Long allocate(String cluster) {
+    Long valueTmp0 = allocateNext(resolver.cluster(Optional.of(cluster)));
+    return bindToOwner(valueTmp0);
   }
 
   /** Operators may use any id, so they get plain ones, which no other principal may use. */
@@ -67,7 +69,7 @@ public final class AllocateProducerId {
     return permissions.allows(Action.OPERATE) ? id : OwnedProducerIds.bind(id, permissions.owner());
   }
 
-  private ServiceResult<Long> allocateNext(ServingCluster cluster) {
+  private Long allocateNext(ServingCluster cluster) {
     return blocksByCluster.computeIfAbsent(cluster, _ -> new IdBlock()).allocateNext(cluster);
   }
 
@@ -81,13 +83,13 @@ public final class AllocateProducerId {
     private long endId;
     private @Nullable CompletableFuture<ServiceResult<Long>> pendingReservation;
 
-    private ServiceResult<Long> allocateNext(ServingCluster cluster) {
+    private Long allocateNext(ServingCluster cluster) {
       while (true) {
         CompletableFuture<ServiceResult<Long>> reservation;
         boolean shouldReserve = false;
         synchronized (this) {
           if (nextId < endId) {
-            return ServiceResult.ok(nextId++);
+            return nextId++;
           }
           if (pendingReservation == null) {
             pendingReservation = new CompletableFuture<>();
@@ -99,7 +101,7 @@ public final class AllocateProducerId {
           reserveBlock(cluster, reservation);
         }
         if (reservation.join() instanceof ServiceResult.Rejected<Long> failure) {
-          return failure;
+          return failure.orThrow();
         }
       }
     }
@@ -111,9 +113,11 @@ public final class AllocateProducerId {
               ErrorCode.NOT_READY, "the cluster cannot allocate producer ids at the moment");
       try {
         result =
-            cluster
-                .submit(new MetadataCommand.AllocateProducerIds(BLOCK_SIZE), TIMEOUT)
-                .then(AllocateProducerId::firstId);
+            ServiceResult.of(
+                    () ->
+                        cluster.submit(
+                            new MetadataCommand.AllocateProducerIds(BLOCK_SIZE), TIMEOUT))
+                .then(arg1 -> ServiceResult.of(() -> firstId(arg1)));
       } finally {
         synchronized (this) {
           if (result instanceof ServiceResult.Ok<Long>(Long id)) {
@@ -127,13 +131,13 @@ public final class AllocateProducerId {
     }
   }
 
-  private static ServiceResult<Long> firstId(MetadataResult result) {
+  private static Long firstId(MetadataResult result) {
     return switch (result) {
-      case MetadataResult.ProducerIdsAllocated(long firstId) -> ServiceResult.ok(firstId);
+      case MetadataResult.ProducerIdsAllocated(long firstId) -> firstId;
       case MetadataResult.ProducerIdsExhausted() ->
-          ServiceResult.rejected(
+          throw new ServiceException(
               ErrorCode.TOO_MANY_PRODUCERS, "the cluster has run out of producer ids");
-      default -> ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
+      default -> throw new ServiceException(ErrorCode.NOT_READY, "the cluster is not ready");
     };
   }
 }

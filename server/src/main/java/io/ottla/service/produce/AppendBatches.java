@@ -136,28 +136,32 @@ public final class AppendBatches {
    * Looks up a topic by name. Fails if it does not exist, is internal, or the principal may not
    * write to it.
    */
-  public ServiceResult<Topic> writableTopic(ServingCluster cluster, String name) {
-    return resolver.topic(Optional.of(cluster.name()), name).then(AppendBatches::requireWritable);
+  public Topic writableTopic(ServingCluster cluster, String name) {
+    return requireWritable(resolver.topic(Optional.of(cluster.name()), name));
   }
 
   /**
    * Looks up a topic by id. Fails if it does not exist, is internal, or the principal may not write
    * to it.
    */
-  public ServiceResult<Topic> writableTopic(ServingCluster cluster, UUID id) {
+  public Topic writableTopic(ServingCluster cluster, UUID id) {
     boolean isViewCurrent = cluster.canResolve(view -> view.topic(id).isPresent());
     ServiceResult<Topic> notFound =
         isViewCurrent
             ? ServiceResult.rejected(
                 ErrorCode.TOPIC_NOT_FOUND, "topic with id " + id + " does not exist")
             : ServiceResult.rejected(cluster.staleViewError());
-    return cluster
-        .view()
-        .topic(id)
-        .map(topic -> writableTopic(cluster, topic.name()))
-        .orElse(notFound)
-        // The topic may have been recreated concurrently.
-        .then(topic -> topic.id().equals(id) ? ServiceResult.ok(topic) : notFound);
+    Topic topic =
+        cluster
+            .view()
+            .topic(id)
+            .map(found -> ServiceResult.of(() -> writableTopic(cluster, found.name())))
+            .orElse(notFound)
+            .orThrow();
+    if (topic.id().equals(id)) {
+      return topic;
+    }
+    return notFound.orThrow();
   }
 
   /**
@@ -171,11 +175,13 @@ public final class AppendBatches {
         || OwnedProducerIds.belongsTo(producerId, permissions.owner());
   }
 
-  private static ServiceResult<Topic> requireWritable(TopicRef topicRef) {
-    Optional<ServiceError> error = EventRules.validateTopic(topicRef.topic());
-    return error.isPresent()
-        ? ServiceResult.rejected(error.get())
-        : ServiceResult.ok(topicRef.topic());
+  private static Topic requireWritable(TopicRef topicRef) {
+    Optional<ServiceError> error =
+        ServiceResult.errorOf(() -> EventRules.validateTopic(topicRef.topic()));
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return topicRef.topic();
   }
 
   /**
@@ -204,8 +210,10 @@ public final class AppendBatches {
     if (result instanceof BatchValidationResult.Valid valid && !valid.delays().isEmpty()) {
       Delay latest = Collections.max(valid.delays(), Comparator.comparingLong(Delay::dueMs));
       Optional<ServiceError> error =
-          EventRules.validateDelay(
-              topic, latest.dueMs() - cluster.clock().wallMs(), DueTime.HEADER);
+          ServiceResult.errorOf(
+              () ->
+                  EventRules.validateDelay(
+                      topic, latest.dueMs() - cluster.clock().wallMs(), DueTime.HEADER));
       if (error.isPresent()) {
         return new BatchValidationResult.Invalid(
             BatchValidationResult.Reason.INVALID_DUE_TIME,
@@ -229,7 +237,7 @@ public final class AppendBatches {
     var validator =
         new ValueValidator(
             topicRef, resolver.authorization().owner(), metrics.rejections(), budget);
-    return switch (validator.validate(batch)) {
+    return switch (ServiceResult.of(() -> validator.validate(batch))) {
       case ServiceResult.Ok<Optional<ByteBuffer>>(var rewritten) ->
           rewritten.map(bytes -> validateRewritten(bytes, rules)).orElse(valid);
       case ServiceResult.Rejected<Optional<ByteBuffer>>(ServiceError error) -> toInvalid(error);

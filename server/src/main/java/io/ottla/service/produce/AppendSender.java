@@ -7,6 +7,7 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PendingAppend;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Appended;
 import io.ottla.state.datagroup.CommandResult.Duplicate;
@@ -129,14 +130,20 @@ final class AppendSender {
     PartitionId id = new PartitionId(topic.id(), appends.get(index).partition());
     return switch (appends.get(index).dedupToken().orElse(null)) {
       case IdDedupToken token ->
-          dataGroup(index)
-              .queryLeader(
-                  new LeaderQuery.FindEventIds(id, token.events(), 0, cluster.clock().millis()))
+          ServiceResult.of(
+                  () ->
+                      dataGroup(index)
+                          .queryLeader(
+                              new LeaderQuery.FindEventIds(
+                                  id, token.events(), 0, cluster.clock().millis())))
               .toOptional()
               .flatMap(found -> found.filter(ids -> !ids.duplicates().isEmpty()));
       case SequenceDedupToken token ->
-          dataGroup(index)
-              .queryLeader(new LeaderQuery.FindSequence(id, token.producer(), token.sequence()))
+          ServiceResult.of(
+                  () ->
+                      dataGroup(index)
+                          .queryLeader(
+                              new LeaderQuery.FindSequence(id, token.producer(), token.sequence())))
               .toOptional()
               .flatMap(LeaderQuery.SequenceLookup::progress)
               .filter(progress -> !progress.mark().equals(token.before()))

@@ -4,7 +4,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Producer;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,13 +25,13 @@ public final class DescribeProducers {
    *
    * @param name if present, only producers with this name are returned
    */
-  public ServiceResult<Page<RegisteredProducer>> list(
+  public Page<RegisteredProducer> list(
       Optional<String> cluster, Optional<String> name, PageRequest page) {
-    return cluster.isPresent()
-        ? resolver
-            .cluster(cluster)
-            .then(servingCluster -> ServiceResult.ok(list(List.of(servingCluster), name, page)))
-        : ServiceResult.ok(list(resolver.clusters(), name, page));
+    if (cluster.isPresent()) {
+      ServingCluster servingCluster = resolver.cluster(cluster);
+      return list(List.of(servingCluster), name, page);
+    }
+    return list(resolver.clusters(), name, page);
   }
 
   private Page<RegisteredProducer> list(

@@ -4,7 +4,6 @@ import io.ottla.cluster.append.Event;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 
 /**
  * Accounts for the values that the server encodes for one request. A schema's defaults can make
@@ -41,38 +40,38 @@ public final class EncodingBudget {
   }
 
   /** Reserves memory for the event's encoded value, if any, and returns the event. Never blocks. */
-  public ServiceResult<Event> reserve(Event event) {
+  public Event reserve(Event event) {
     return reserveBeyond(0, event);
   }
 
   /** Like {@link #reserve}, for an event of which some bytes are already reserved. */
-  ServiceResult<Event> reserveBeyond(int reservedBytes, Event event) {
+  Event reserveBeyond(int reservedBytes, Event event) {
     int bytes = event.encodedHeapBytes() - reservedBytes;
     totalBytes += bytes;
     if (totalBytes <= maxBytes && (bytes == 0 || memory.tryReserve(bytes))) {
-      return ServiceResult.ok(event);
+      return event;
     }
     isExhausted = true;
     if (totalBytes > maxBytes) {
-      return ServiceResult.rejected(
-          ServiceError.of(
-                  ErrorCode.BATCH_TOO_LARGE,
-                  "the encoded values need more than %s MiB: send fewer events per request"
-                      .formatted(maxBytes >> 20))
-              .notAppended());
+      throw ServiceError.of(
+              ErrorCode.BATCH_TOO_LARGE,
+              "the encoded values need more than %s MiB: send fewer events per request"
+                  .formatted(maxBytes >> 20))
+          .notAppended()
+          .exception();
     }
     if (memory.wouldExceedCapacity(bytes)) {
-      return ServiceResult.rejected(
-          ServiceError.of(
-                  ErrorCode.BATCH_TOO_LARGE,
-                  "the encoded values exceed the server's memory for requests: send fewer events")
-              .notAppended());
+      throw ServiceError.of(
+              ErrorCode.BATCH_TOO_LARGE,
+              "the encoded values exceed the server's memory for requests: send fewer events")
+          .notAppended()
+          .exception();
     }
-    return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.OVERLOADED,
-                "the memory for encoded values is exhausted: retry, or send fewer events")
-            .retrySoon()
-            .notAppended());
+    throw ServiceError.of(
+            ErrorCode.OVERLOADED,
+            "the memory for encoded values is exhausted: retry, or send fewer events")
+        .retrySoon()
+        .notAppended()
+        .exception();
   }
 }

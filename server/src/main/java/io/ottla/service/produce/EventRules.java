@@ -4,6 +4,7 @@ import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
@@ -19,115 +20,111 @@ final class EventRules {
   private EventRules() {}
 
   /** Returns an error if the topic is internal, since clients must not write to it. */
-  static Optional<ServiceError> validateTopic(Topic topic) {
-    return topic.internal()
-        ? Optional.of(
-            ServiceError.of(
-                    ErrorCode.INTERNAL_TOPIC,
-                    "topic " + topic.name() + " is internal and cannot be written to")
-                .notAppended())
-        : Optional.empty();
+  static void validateTopic(Topic topic) {
+    if (topic.internal()) {
+      throw ServiceError.of(
+              ErrorCode.INTERNAL_TOPIC,
+              "topic " + topic.name() + " is internal and cannot be written to")
+          .notAppended()
+          .exception();
+    }
   }
 
   /**
    * Validates an event against the topic's configuration. Returns the error, or empty if the event
    * is valid.
    */
-  static Optional<ServiceError> validateEvent(
+  static void validateEvent(
       Topic topic, Event event, Optional<ProducerSequence> producer, GuardedClock clock) {
     if (event.id() != null && producer.isPresent()) {
-      return Optional.of(
-          ServiceError.invalid(
-                  "id", "event ids cannot be combined with a sequence: send one or the other")
-              .notAppended());
+      throw ServiceError.invalid(
+              "id", "event ids cannot be combined with a sequence: send one or the other")
+          .notAppended()
+          .exception();
     }
     TopicConfig config = topic.config();
     Integer partition = event.partition();
     if (partition != null && !topic.hasPartition(partition)) {
-      return Optional.of(
-          ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition)
-              .notAppended());
+      throw ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition)
+          .notAppended()
+          .exception();
     }
     if (event.key() == null && config.compacted()) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.KEY_REQUIRED,
-                  "topic " + topic.name() + " is compacted: every event needs a key")
-              .inField("key")
-              .notAppended());
+      throw ServiceError.of(
+              ErrorCode.KEY_REQUIRED,
+              "topic " + topic.name() + " is compacted: every event needs a key")
+          .inField("key")
+          .notAppended()
+          .exception();
     }
     if (event.isValueOmitted() && config.compacted()) {
-      return Optional.of(
-          ServiceError.invalid(
-                  "value",
-                  "topic %s is compacted: send a value, or \"value\":null to delete the key"
-                      .formatted(topic.name()))
-              .notAppended());
+      throw ServiceError.invalid(
+              "value",
+              "topic %s is compacted: send a value, or \"value\":null to delete the key"
+                  .formatted(topic.name()))
+          .notAppended()
+          .exception();
     }
-    Optional<ServiceError> tooLarge = validateSize(topic, event);
-    if (tooLarge.isPresent()) {
-      return tooLarge;
-    }
+    validateSize(topic, event);
     if (event.timestampMs() >= 0) {
       TimestampRange timestamps = config.acceptedTimestamps(clock.wallClock());
       if (!timestamps.contains(event.timestampMs())) {
-        return Optional.of(
-            ServiceError.invalid("timestamp", timestamps.describeViolation(event.timestampMs()))
-                .notAppended());
+        throw ServiceError.invalid("timestamp", timestamps.describeViolation(event.timestampMs()))
+            .notAppended()
+            .exception();
       }
     }
-    return validateDueTime(topic, event, clock);
+    validateDueTime(topic, event, clock);
   }
 
   /** Returns an error if the event is too large for the topic, and otherwise empty. */
-  static Optional<ServiceError> validateSize(Topic topic, Event event) {
+  static void validateSize(Topic topic, Event event) {
     TopicConfig config = topic.config();
     long sizeBytes = event.sizeBytes();
     int limitBytes = Math.min(config.maxRecordBytes(), config.maxDecompressedBytes());
     if (sizeBytes > limitBytes) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.RECORD_TOO_LARGE,
-                  "the event is %d bytes, but topic %s allows at most %d"
-                      .formatted(sizeBytes, topic.name(), limitBytes))
-              .notAppended());
+      throw ServiceError.of(
+              ErrorCode.RECORD_TOO_LARGE,
+              "the event is %d bytes, but topic %s allows at most %d"
+                  .formatted(sizeBytes, topic.name(), limitBytes))
+          .notAppended()
+          .exception();
     }
     int headerCount = event.headers().size() + (event.delayMs() > 0 ? 1 : 0);
     if (headerCount > DecodedSize.MAX_HEADERS) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.RECORD_TOO_LARGE,
-                  "the event has %d headers, but at most %d are allowed"
-                      .formatted(headerCount, DecodedSize.MAX_HEADERS))
-              .notAppended());
+      throw ServiceError.of(
+              ErrorCode.RECORD_TOO_LARGE,
+              "the event has %d headers, but at most %d are allowed"
+                  .formatted(headerCount, DecodedSize.MAX_HEADERS))
+          .notAppended()
+          .exception();
     }
     if (sizeBytes > DecodedSize.MAX_HEADER_NAME_BYTES
         && event.headers().stream()
                 .mapToLong(header -> header.name().getBytes(StandardCharsets.UTF_8).length)
                 .sum()
             > DecodedSize.MAX_HEADER_NAME_BYTES) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.RECORD_TOO_LARGE,
-                  "the names of the event's headers may have at most %d bytes in total"
-                      .formatted(DecodedSize.MAX_HEADER_NAME_BYTES))
-              .notAppended());
+      throw ServiceError.of(
+              ErrorCode.RECORD_TOO_LARGE,
+              "the names of the event's headers may have at most %d bytes in total"
+                  .formatted(DecodedSize.MAX_HEADER_NAME_BYTES))
+          .notAppended()
+          .exception();
     }
-    return Optional.empty();
   }
 
-  private static Optional<ServiceError> validateDueTime(
-      Topic topic, Event event, GuardedClock clock) {
+  private static void validateDueTime(Topic topic, Event event, GuardedClock clock) {
     if (event.delayMs() > 0) {
-      return validateDelay(topic, event.delayMs(), "delay_ms");
+      validateDelay(topic, event.delayMs(), "delay_ms");
+      return;
     }
     long dueMs = DueTime.of(event.headers());
     if (dueMs == DueTime.MALFORMED) {
-      return Optional.of(ServiceError.invalid("headers", DueTime.FORMAT_RULE).notAppended());
+      throw ServiceError.invalid("headers", DueTime.FORMAT_RULE).notAppended().exception();
     }
-    return dueMs == DueTime.NONE
-        ? Optional.empty()
-        : validateDelay(topic, dueMs - clock.wallMs(), "due_at");
+    if (dueMs != DueTime.NONE) {
+      validateDelay(topic, dueMs - clock.wallMs(), "due_at");
+    }
   }
 
   /**
@@ -136,17 +133,18 @@ final class EventRules {
    * @param delayMs the time until the event is due; negative if that time has passed
    * @param field the request field that the error refers to
    */
-  static Optional<ServiceError> validateDelay(Topic topic, long delayMs, String field) {
+  static void validateDelay(Topic topic, long delayMs, String field) {
     if (delayMs > Event.MAX_DELAY_MS) {
-      return Optional.of(
-          ServiceError.invalid(
-                  field,
-                  "the event is due in %d ms, but the maximum delay is %d ms (30 days)"
-                      .formatted(delayMs, Event.MAX_DELAY_MS))
-              .notAppended());
+      throw ServiceError.invalid(
+              field,
+              "the event is due in %d ms, but the maximum delay is %d ms (30 days)"
+                  .formatted(delayMs, Event.MAX_DELAY_MS))
+          .notAppended()
+          .exception();
     }
-    return QueueConstraints.checkDelay(topic, /* ageMs= */ 0, delayMs)
-        .map(error -> error.inField(field).notAppended());
+    ServiceResult.throwIfPresent(
+        ServiceResult.errorOf(() -> QueueConstraints.checkDelay(topic, /* ageMs= */ 0, delayMs))
+            .map(error -> error.inField(field).notAppended()));
   }
 
   /**

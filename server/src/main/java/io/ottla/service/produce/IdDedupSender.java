@@ -165,8 +165,9 @@ final class IdDedupSender {
   private void lookUp(int partition, List<PendingEvent> candidates, long deadlineNanos) {
     ServiceResult<IdsChecked> result =
         System.nanoTime() - deadlineNanos < 0
-            ? LeaderRetry.call(topicRef.cluster(), () -> findIds(partition, candidates))
-            : lookupFailed(partition);
+            ? ServiceResult.of(
+                () -> LeaderRetry.call(topicRef.cluster(), () -> findIds(partition, candidates)))
+            : ServiceResult.of(() -> lookupFailed(partition));
     switch (result) {
       case ServiceResult.Ok<IdsChecked>(IdsChecked found) -> {
         minDedupWindowMs = Math.min(minDedupWindowMs, found.windowMs());
@@ -181,7 +182,7 @@ final class IdDedupSender {
     }
   }
 
-  private ServiceResult<IdsChecked> findIds(int partition, List<PendingEvent> candidates) {
+  private IdsChecked findIds(int partition, List<PendingEvent> candidates) {
     Topic topic = topicRef.topic();
     var query =
         new LeaderQuery.FindEventIds(
@@ -190,25 +191,29 @@ final class IdDedupSender {
             topic.partitions(),
             topicRef.cluster().clock().millis());
     DataGroup group = topicRef.cluster().dataGroup(topic, partition);
-    ServiceResult<Optional<IdsChecked>> response = group.queryLeader(query);
+    ServiceResult<Optional<IdsChecked>> response = ServiceResult.of(() -> group.queryLeader(query));
     if (response.toOptional().filter(Optional::isEmpty).isPresent()) {
       var fence = new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions());
-      response = group.execute(List.of(fence)).then(_ -> group.queryLeader(query));
+      response =
+          ServiceResult.ofVoid(() -> group.execute(List.of(fence)))
+              .then(_ -> ServiceResult.of(() -> group.queryLeader(query)));
     }
-    return response
-        .mapError(ServiceError::notAppended)
-        .then(found -> found.map(ServiceResult::ok).orElseGet(() -> lookupFailed(partition)));
+    Optional<IdsChecked> found = response.mapError(ServiceError::notAppended).orThrow();
+    return found
+        .map(ServiceResult::ok)
+        .orElseGet(() -> ServiceResult.of(() -> lookupFailed(partition)))
+        .orThrow();
   }
 
-  private static ServiceResult<IdsChecked> lookupFailed(int partition) {
-    return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.NO_LEADER,
-                "partition "
-                    + partition
-                    + " is unavailable, and may have these ids from before partitions were added")
-            .retrySoon()
-            .notAppended());
+  private static IdsChecked lookupFailed(int partition) {
+    throw ServiceError.of(
+            ErrorCode.NO_LEADER,
+            "partition "
+                + partition
+                + " is unavailable, and may have these ids from before partitions were added")
+        .retrySoon()
+        .notAppended()
+        .exception();
   }
 
   private void resolveDuplicate(PendingEvent pending, int partition, IdWindow.IdEntry original) {

@@ -80,7 +80,7 @@ public final class ProduceEvents {
    */
   public ServiceResult<ProduceResult> produce(ProduceRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
-    return switch (resolver.topic(request.cluster(), request.topic())) {
+    return switch (ServiceResult.of(() -> resolver.topic(request.cluster(), request.topic()))) {
       case ServiceResult.Rejected<TopicRef>(ServiceError error) ->
           ServiceResult.rejected(error.notAppended());
       case ServiceResult.Ok<TopicRef>(TopicRef topicRef) ->
@@ -92,24 +92,29 @@ public final class ProduceEvents {
       TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
     Topic topic = topicRef.topic();
     Optional<ServiceError> error =
-        EventRules.validateTopic(topic)
-            .or(() -> validateEvents(topicRef, request))
-            .or(() -> ProducerValidator.validate(resolver, topicRef.cluster(), request.producer()));
+        ServiceResult.errorOf(() -> EventRules.validateTopic(topic))
+            .or(() -> ServiceResult.errorOf(() -> validateEvents(topicRef, request)))
+            .or(
+                () ->
+                    ServiceResult.errorOf(
+                        () ->
+                            ProducerValidator.validate(
+                                resolver, topicRef.cluster(), request.producer())));
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
     return topic.config().schemaValidation() == SchemaValidation.OFF && !request.requiresSchemas()
-        ? produceValid(topicRef, request, deadlineNanos)
-        : applySchema(topicRef, request)
-            .then(encoded -> produceValid(topicRef, encoded, deadlineNanos));
+        ? ServiceResult.of(() -> produceValid(topicRef, request, deadlineNanos))
+        : ServiceResult.of(() -> applySchema(topicRef, request))
+            .then(
+                encoded -> ServiceResult.of(() -> produceValid(topicRef, encoded, deadlineNanos)));
   }
 
-  private ServiceResult<ProduceRequest> applySchema(TopicRef topicRef, ProduceRequest request) {
+  private ProduceRequest applySchema(TopicRef topicRef, ProduceRequest request) {
     ValueValidator validator = newValidator(topicRef);
     var budget = new EncodingBudget(request.memory().orElseGet(MemoryReservation::unbounded));
-    return ValueValidator.prepare(request.events(), _ -> validator, budget)
-        .requireAll()
-        .map(request::withEvents);
+    return request.withEvents(
+        ValueValidator.prepare(request.events(), _ -> validator, budget).requireAll());
   }
 
   private ValueValidator newValidator(TopicRef topicRef) {
@@ -117,7 +122,7 @@ public final class ProduceEvents {
         topicRef, resolver.authorization().owner(), metrics.rejections(), new SchemaBudget());
   }
 
-  private ServiceResult<ProduceResult> produceValid(
+  private ProduceResult produceValid(
       TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
     Topic topic = topicRef.topic();
     if (request.hasIds()) {
@@ -128,13 +133,14 @@ public final class ProduceEvents {
       return append(topicRef, request, present, deadlineNanos);
     }
     ProducerSequence producer = request.producer().get();
-    return new RetryPartitioning(
-            topicRef,
-            producer.keyFor(resolver.authorization().owner()),
-            producer.sequence(),
-            deadlineNanos)
-        .forBatch(count -> assignPartitions(topic, count, request))
-        .then(partitioning -> append(topicRef, request, partitioning, deadlineNanos));
+    Partitioning partitioning =
+        new RetryPartitioning(
+                topicRef,
+                producer.keyFor(resolver.authorization().owner()),
+                producer.sequence(),
+                deadlineNanos)
+            .forBatch(count -> assignPartitions(topic, count, request));
+    return append(topicRef, request, partitioning, deadlineNanos);
   }
 
   /**
@@ -143,8 +149,7 @@ public final class ProduceEvents {
    */
   public ServiceResult<ProduceResult> produceAll(ProduceRequest request) {
     if (request.events().isEmpty()) {
-      return resolver
-          .topic(request.cluster(), request.topic())
+      return ServiceResult.of(() -> resolver.topic(request.cluster(), request.topic()))
           .map(found -> new ProduceResult(found.cluster().name(), request.topic(), List.of()));
     }
     return produce(request)
@@ -155,7 +160,7 @@ public final class ProduceEvents {
                     : ServiceResult.rejected(result.error().orElseThrow().possiblyAppended()));
   }
 
-  private ServiceResult<ProduceResult> append(
+  private ProduceResult append(
       TopicRef topicRef, ProduceRequest request, Partitioning partitioning, long deadlineNanos) {
     Topic topic = topicRef.topic();
     PartitionedEvents partitioned =
@@ -174,29 +179,32 @@ public final class ProduceEvents {
         .build();
   }
 
-  private ServiceResult<ProduceResult> produceWithIds(
+  private ProduceResult produceWithIds(
       TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
     IdDedupSender sender = new IdDedupSender(topicRef, metrics, clock.millis());
     for (Event event : request.events()) {
       sender.add(event, partitioner.partition(topicRef.topic(), event, Optional.empty(), 0));
     }
     ProduceResult result = sender.send(deadlineNanos);
-    return result.events().stream().anyMatch(EventResult.Committed.class::isInstance)
-        ? ServiceResult.ok(result)
-        : ServiceResult.rejected(result.error().orElseThrow());
+    if (!result.events().stream().anyMatch(EventResult.Committed.class::isInstance)) {
+      throw result.error().orElseThrow().exception();
+    }
+    return result;
   }
 
-  private static Optional<ServiceError> validateEvents(TopicRef topicRef, ProduceRequest request) {
+  private static void validateEvents(TopicRef topicRef, ProduceRequest request) {
     List<Event> events = request.events();
     for (int i = 0; i < events.size(); i++) {
+      Event event = events.get(i);
       Optional<ServiceError> error =
-          EventRules.validateEvent(
-              topicRef.topic(), events.get(i), request.producer(), topicRef.cluster().clock());
+          ServiceResult.errorOf(
+              () ->
+                  EventRules.validateEvent(
+                      topicRef.topic(), event, request.producer(), topicRef.cluster().clock()));
       if (error.isPresent()) {
-        return Optional.of(error.get().atIndex(i));
+        throw error.get().atIndex(i).exception();
       }
     }
-    return Optional.empty();
   }
 
   private int[] assignPartitions(Topic topic, int partitionCount, ProduceRequest request) {
@@ -263,17 +271,19 @@ public final class ProduceEvents {
   }
 
   /** Validates the events of a transaction and builds their batches, without appending them. */
-  public ServiceResult<TransactionEvents> prepareTransaction(
+  public TransactionEvents prepareTransaction(
       ServingCluster cluster,
       List<TopicEvent> events,
       Optional<ProducerSequence> producer,
       Optional<String> idempotencyKey,
       MemoryReservation memory) {
-    Optional<ServiceError> error = ProducerValidator.validate(resolver, cluster, producer);
-    return error.isPresent()
-        ? ServiceResult.rejected(error.get())
-        : new TransactionEvents(resolver, cluster, metrics, partitioner, producer, idempotencyKey)
-            .prepare(events, new EncodingBudget(memory), clock.millis());
+    Optional<ServiceError> error =
+        ServiceResult.errorOf(() -> ProducerValidator.validate(resolver, cluster, producer));
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return new TransactionEvents(resolver, cluster, metrics, partitioner, producer, idempotencyKey)
+        .prepare(events, new EncodingBudget(memory), clock.millis());
   }
 
   /**
@@ -282,28 +292,30 @@ public final class ProduceEvents {
    * @return the stream, or an error. On error this call has appended nothing, but an earlier
    *     attempt may have
    */
-  public ServiceResult<ProduceStream> openStream(StreamRequest request) {
-    return switch (resolver.topic(request.cluster(), request.topic())) {
+  public ProduceStream openStream(StreamRequest request) {
+    return switch (ServiceResult.of(() -> resolver.topic(request.cluster(), request.topic()))) {
       case ServiceResult.Rejected<TopicRef>(ServiceError error) ->
-          ServiceResult.rejected(error.notAppended());
+          throw error.notAppended().exception();
       case ServiceResult.Ok<TopicRef>(TopicRef topicRef) -> {
         Optional<ServiceError> error =
-            EventRules.validateTopic(topicRef.topic())
+            ServiceResult.errorOf(() -> EventRules.validateTopic(topicRef.topic()))
                 .or(
                     () ->
-                        ProducerValidator.validate(
-                            resolver, topicRef.cluster(), request.producer()));
-        yield error.isPresent()
-            ? ServiceResult.rejected(error.get())
-            : ServiceResult.ok(
-                new TopicProduceStream(
-                    topicRef,
-                    request,
-                    resolver.authorization().owner(),
-                    partitioner,
-                    clock,
-                    metrics,
-                    () -> newValidator(topicRef)));
+                        ServiceResult.errorOf(
+                            () ->
+                                ProducerValidator.validate(
+                                    resolver, topicRef.cluster(), request.producer())));
+        if (error.isPresent()) {
+          throw error.get().exception();
+        }
+        yield new TopicProduceStream(
+            topicRef,
+            request,
+            resolver.authorization().owner(),
+            partitioner,
+            clock,
+            metrics,
+            () -> newValidator(topicRef));
       }
     };
   }
@@ -497,7 +509,7 @@ public final class ProduceEvents {
       AppendErrors errors,
       long defaultTimestampMs) {
 
-    ServiceResult<ProduceResult> build() {
+    ProduceResult build() {
       boolean anyAppended = false;
       int failedIndex = -1;
       for (int index = 0; index < outcomes.size(); index++) {
@@ -509,9 +521,10 @@ public final class ProduceEvents {
           failedIndex = index;
         }
       }
-      return anyAppended
-          ? ServiceResult.ok(new ProduceResult(cluster, topic.name(), eventResults()))
-          : ServiceResult.rejected(errorFor(failedIndex));
+      if (!anyAppended) {
+        throw errorFor(failedIndex).exception();
+      }
+      return new ProduceResult(cluster, topic.name(), eventResults());
     }
 
     /**

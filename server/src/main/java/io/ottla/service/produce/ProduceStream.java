@@ -2,7 +2,6 @@ package io.ottla.service.produce;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -67,7 +66,7 @@ public interface ProduceStream {
   String cluster();
 
   /** Returns the event if it satisfies the topic's configuration, apart from its schemas. */
-  ServiceResult<Event> validate(Event event);
+  Event validate(Event event);
 
   /**
    * Checks and encodes the values of events that have passed {@link #validate}, according to the

@@ -17,18 +17,18 @@ final class ProducerValidator {
    * Returns an error if a producer id is given but is unknown, has expired or has another owner.
    * The error indicates whether an earlier attempt may have appended the events.
    */
-  static Optional<ServiceError> validate(
+  static void validate(
       TopicResolver resolver, ServingCluster cluster, Optional<ProducerSequence> producer) {
-    return producer.isEmpty() || !producer.get().isRegistered()
-        ? Optional.empty()
-        : validate(resolver, cluster, producer.get().producerId());
+    if (producer.isPresent() && producer.get().isRegistered()) {
+      validate(resolver, cluster, producer.get().producerId());
+    }
   }
 
-  private static Optional<ServiceError> validate(
-      TopicResolver resolver, ServingCluster cluster, long producerId) {
+  private static void validate(TopicResolver resolver, ServingCluster cluster, long producerId) {
     ClusterView view = cluster.view();
     if (view.producer(producerId).isPresent()) {
-      return checkOwner(resolver, view.producer(producerId).get());
+      checkOwner(resolver, view.producer(producerId).get());
+      return;
     }
     boolean isForeignId =
         resolver
@@ -36,36 +36,35 @@ final class ProducerValidator {
             .filter(other -> other.id().equals(cluster.id()))
             .isEmpty();
     if (isForeignId) {
-      return Optional.of(unknownProducer(cluster, producerId));
+      throw unknownProducer(cluster, producerId).exception();
     }
     if (!cluster.awaitCurrentView()) {
-      return Optional.of(cluster.staleViewError().notAppended());
+      throw cluster.staleViewError().notAppended().exception();
     }
     // Check again after the read barrier, since the first view may have been stale.
     ClusterView currentView = cluster.view();
     if (currentView.producer(producerId).isPresent()) {
-      return checkOwner(resolver, currentView.producer(producerId).get());
+      checkOwner(resolver, currentView.producer(producerId).get());
+      return;
     }
-    return Optional.of(
-        currentView.wasEverRegistered(producerId)
+    throw (currentView.wasEverRegistered(producerId)
             ? ServiceError.of(
                     ErrorCode.PRODUCER_EXPIRED,
                     "producer " + producerId + " has expired or was deleted")
                 .possiblyAppended()
-            : unknownProducer(cluster, producerId));
+            : unknownProducer(cluster, producerId))
+        .exception();
   }
 
-  private static Optional<ServiceError> checkOwner(TopicResolver resolver, Producer producer) {
-    return resolver.authorization().allowsObjectOf(producer.owner())
-        ? Optional.empty()
-        : Optional.of(
-            ServiceError.of(
-                    ErrorCode.FORBIDDEN,
-                    "producer "
-                        + producer.id()
-                        + " belongs to another owner; register your own producer")
-                .inField("producer_id")
-                .notAppended());
+  private static void checkOwner(TopicResolver resolver, Producer producer) {
+    if (!resolver.authorization().allowsObjectOf(producer.owner())) {
+      throw ServiceError.of(
+              ErrorCode.FORBIDDEN,
+              "producer " + producer.id() + " belongs to another owner; register your own producer")
+          .inField("producer_id")
+          .notAppended()
+          .exception();
+    }
   }
 
   private static ServiceError unknownProducer(ServingCluster cluster, long producerId) {

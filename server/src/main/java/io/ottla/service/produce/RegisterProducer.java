@@ -4,7 +4,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Names;
@@ -28,21 +28,22 @@ public final class RegisterProducer {
    * @param cluster empty for the default cluster
    * @param name a label of 1 to 249 printable characters, which need not be unique
    */
-  public ServiceResult<Producer> register(Optional<String> cluster, String name) {
-    return Names.isLabel(name)
-        ? resolver.cluster(cluster).then(servingCluster -> register(servingCluster, name))
-        : ServiceResult.rejected(
-            ServiceError.invalid("name", "name must have 1 to 249 printable characters"));
+  public Producer register(Optional<String> cluster, String name) {
+    if (!Names.isLabel(name)) {
+      throw ServiceError.invalid("name", "name must have 1 to 249 printable characters")
+          .exception();
+    }
+    ServingCluster servingCluster = resolver.cluster(cluster);
+    return register(servingCluster, name);
   }
 
-  private ServiceResult<Producer> register(ServingCluster cluster, String name) {
-    return cluster
-        .submit(
-            new MetadataCommand.RegisterProducer(name, resolver.authorization().owner()), TIMEOUT)
-        .then(
-            result ->
-                result instanceof MetadataResult.ProducerRegistered(Producer producer)
-                    ? ServiceResult.ok(producer)
-                    : ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready"));
+  private Producer register(ServingCluster cluster, String name) {
+    MetadataResult result =
+        cluster.submit(
+            new MetadataCommand.RegisterProducer(name, resolver.authorization().owner()), TIMEOUT);
+    if (!(result instanceof MetadataResult.ProducerRegistered(Producer producer))) {
+      throw new ServiceException(ErrorCode.NOT_READY, "the cluster is not ready");
+    }
+    return producer;
   }
 }

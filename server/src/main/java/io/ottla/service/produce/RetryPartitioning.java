@@ -37,7 +37,7 @@ record RetryPartitioning(
    *
    * @param assign returns the partition of each event for a partition count
    */
-  ServiceResult<Partitioning> forBatch(IntFunction<int[]> assign) {
+  Partitioning forBatch(IntFunction<int[]> assign) {
     int[] present = assign.apply(topicRef.topic().partitions());
     return findIn(
         earlierCounts()
@@ -48,7 +48,7 @@ record RetryPartitioning(
   }
 
   /** Returns the partitioning for an upload, which may have used any of the earlier partitions. */
-  ServiceResult<Partitioning> forUpload() {
+  Partitioning forUpload() {
     return findIn(IntStream.range(0, earlierCounts().max().orElse(0)));
   }
 
@@ -64,58 +64,57 @@ record RetryPartitioning(
    * Returns the count that one of the partitions has recorded for the sequence, or else the present
    * one. Fails with {@code NO_LEADER} if a partition cannot be checked.
    */
-  private ServiceResult<Partitioning> findIn(IntStream partitions) {
+  private Partitioning findIn(IntStream partitions) {
     int presentCount = topicRef.topic().partitions();
     for (int partition : partitions.toArray()) {
-      ServiceResult<Optional<SequenceProgress>> lookup = findWithRetries(partition);
+      ServiceResult<Optional<SequenceProgress>> lookup =
+          ServiceResult.of(() -> findWithRetries(partition));
       if (lookup.toOptional().filter(Optional::isEmpty).isEmpty()) {
-        return lookup
-            .map(found -> found.orElseThrow().partitionCount())
-            .then(
-                count ->
-                    count <= presentCount
-                        ? ServiceResult.ok(new Partitioning(count, /* isRecorded= */ true))
-                        : unavailable(partition)); // this node has not seen the newest partitions
+        Optional<SequenceProgress> found = lookup.orThrow();
+        Integer count = found.orElseThrow().partitionCount();
+        return count <= presentCount
+            ? new Partitioning(count, /* isRecorded= */ true)
+            : unavailable(partition); // this node has not seen the newest partitions
       }
     }
-    return ServiceResult.ok(new Partitioning(presentCount, /* isRecorded= */ false));
+    return new Partitioning(presentCount, /* isRecorded= */ false);
   }
 
-  private ServiceResult<Optional<SequenceProgress>> findWithRetries(int partition) {
+  private Optional<SequenceProgress> findWithRetries(int partition) {
     return System.nanoTime() - deadlineNanos < 0
         ? LeaderRetry.call(topicRef.cluster(), () -> find(partition))
         : unavailable(partition);
   }
 
-  private ServiceResult<Optional<SequenceProgress>> find(int partition) {
+  private Optional<SequenceProgress> find(int partition) {
     Topic topic = topicRef.topic();
     var query =
         new LeaderQuery.FindSequence(new PartitionId(topic.id(), partition), producer, sequence);
     DataGroup group = topicRef.cluster().dataGroup(topic, partition);
-    ServiceResult<SequenceLookup> response = group.queryLeader(query);
+    ServiceResult<SequenceLookup> response = ServiceResult.of(() -> group.queryLeader(query));
     if (response.toOptional().filter(found -> !isFenced(found)).isPresent()) {
       var fence = new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions());
-      response = group.execute(List.of(fence)).then(_ -> group.queryLeader(query));
+      response =
+          ServiceResult.ofVoid(() -> group.execute(List.of(fence)))
+              .then(_ -> ServiceResult.of(() -> group.queryLeader(query)));
     }
-    return response
-        .mapError(ServiceError::notAppended)
-        .then(
-            found -> isFenced(found) ? ServiceResult.ok(found.progress()) : unavailable(partition));
+    SequenceLookup found = response.mapError(ServiceError::notAppended).orThrow();
+    return isFenced(found) ? found.progress() : unavailable(partition);
   }
 
   private boolean isFenced(SequenceLookup found) {
     return found.fence() >= topicRef.topic().partitions();
   }
 
-  private static <T> ServiceResult<T> unavailable(int partition) {
-    return ServiceResult.rejected(
-        ServiceError.of(
-                ErrorCode.NO_LEADER,
-                "partition "
-                    + partition
-                    + " is unavailable, and may have this sequence from before partitions were"
-                    + " added")
-            .retrySoon()
-            .notAppended());
+  private static <T> T unavailable(int partition) {
+    throw ServiceError.of(
+            ErrorCode.NO_LEADER,
+            "partition "
+                + partition
+                + " is unavailable, and may have this sequence from before partitions were"
+                + " added")
+        .retrySoon()
+        .notAppended()
+        .exception();
   }
 }

@@ -5,6 +5,7 @@ import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaRegistry;
@@ -57,27 +58,27 @@ public final class SchemaBudget {
    * Like {@link SchemaLookup#acquire}, but fails with {@code BATCH_TOO_LARGE} or {@code OVERLOADED}
    * if earlier calls have exceeded a limit.
    */
-  ServiceResult<ParsedSchema> acquire(
-      SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
+  ParsedSchema acquire(SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
     boolean isNew = !countedIds.contains(schema.id());
     if (isNew && batchBytes > maxBatchBytes) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BATCH_TOO_LARGE,
           "the schemas of these events need more than %s MiB when parsed: use fewer in one batch"
               .formatted(maxBatchBytes >> 20));
     }
     if (lookup.parsedBytes() > maxParsedBytes) {
-      return ServiceResult.rejected(
-          ServiceError.of(
-                  ErrorCode.OVERLOADED,
-                  "too many schemas had to be parsed for this request: retry, or send fewer events")
-              .retrySoon());
+      throw ServiceError.of(
+              ErrorCode.OVERLOADED,
+              "too many schemas had to be parsed for this request: retry, or send fewer events")
+          .retrySoon()
+          .exception();
     }
-    ServiceResult<ParsedSchema> parsed = lookup.acquire(registry, schema, valueBytes);
+    ServiceResult<ParsedSchema> parsed =
+        ServiceResult.of(() -> lookup.acquire(registry, schema, valueBytes));
     if (isNew) {
       countedIds.add(schema.id());
       batchBytes += parsed.toOptional().map(ParsedSchema::weightBytes).orElse(0);
     }
-    return parsed;
+    return parsed.orThrow();
   }
 }

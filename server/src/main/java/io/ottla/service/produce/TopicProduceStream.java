@@ -98,11 +98,16 @@ final class TopicProduceStream implements ProduceStream {
   }
 
   @Override
-  public ServiceResult<Event> validate(Event event) {
+  public Event validate(Event event) {
     Optional<ServiceError> error =
-        EventRules.validateEvent(
-            topicRef.topic(), event, request.producer(), topicRef.cluster().clock());
-    return error.isEmpty() ? ServiceResult.ok(event) : ServiceResult.rejected(error.get());
+        ServiceResult.errorOf(
+            () ->
+                EventRules.validateEvent(
+                    topicRef.topic(), event, request.producer(), topicRef.cluster().clock()));
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return event;
   }
 
   @Override
@@ -153,7 +158,7 @@ final class TopicProduceStream implements ProduceStream {
     var lookup =
         new RetryPartitioning(
             topicRef, producer.keyFor(caller), producer.sequence(), deadlineNanos);
-    return switch (lookup.forUpload()) {
+    return switch (ServiceResult.of(() -> lookup.forUpload())) {
       case ServiceResult.Rejected<Partitioning>(ServiceError error) -> Optional.of(error);
       case ServiceResult.Ok<Partitioning>(Partitioning found) -> {
         partitioning = found;

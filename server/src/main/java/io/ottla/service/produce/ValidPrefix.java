@@ -1,7 +1,6 @@
 package io.ottla.service.produce;
 
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -27,9 +26,10 @@ public record ValidPrefix<T>(
   }
 
   /** Returns all events, or the error with the index of its event. */
-  ServiceResult<List<T>> requireAll() {
-    return error.isPresent()
-        ? ServiceResult.rejected(error.get().atIndex(length()))
-        : ServiceResult.ok(events);
+  List<T> requireAll() {
+    if (error.isPresent()) {
+      throw error.get().atIndex(length()).exception();
+    }
+    return events;
   }
 }

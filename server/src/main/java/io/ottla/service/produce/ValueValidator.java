@@ -169,7 +169,9 @@ final class ValueValidator {
               return ServiceResult.ok(Done.DONE);
             }
             ServiceResult<Event> result =
-                validatorAt.apply(i).preparePart(part, prepared.get(i), barrier, encoding);
+                ServiceResult.of(
+                    () ->
+                        validatorAt.apply(i).preparePart(part, prepared.get(i), barrier, encoding));
             if (result instanceof ServiceResult.Rejected<Event>(ServiceError error)
                 && skipped.size() < maxSkipped
                 && isCausedByEvent(error)) {
@@ -200,13 +202,19 @@ final class ValueValidator {
     return !error.code().retriable() && error.code() != ErrorCode.BATCH_TOO_LARGE;
   }
 
-  private ServiceResult<Event> preparePart(
+  private Event preparePart(
       Part part, Event event, Supplier<Boolean> barrier, EncodingBudget encoding) {
     if (!appliesTo(part, event)) {
-      return ServiceResult.ok(event);
+      return event;
     }
-    return confirmRejection(barrier, () -> part == Part.KEY ? checkKey(event) : checkValue(event))
-        .then(encoded -> encoding.reserveBeyond(event.encodedHeapBytes(), encoded));
+    Event encoded =
+        confirmRejection(
+            barrier,
+            () ->
+                part == Part.KEY
+                    ? ServiceResult.of(() -> checkKey(event))
+                    : ServiceResult.of(() -> checkValue(event)));
+    return encoding.reserveBeyond(event.encodedHeapBytes(), encoded);
   }
 
   /** Returns the id of the schema that a part of the event needs if it is valid. */
@@ -219,7 +227,9 @@ final class ValueValidator {
         WireFormat.schemaId(bytes)
             .orElse(
                 part == Part.KEY ? event.encoding().keySchemaId() : event.encoding().schemaId());
-    return id != Event.NO_SCHEMA ? id : select(part, id).toOptional().map(Selected::id).orElse(id);
+    return id != Event.NO_SCHEMA
+        ? id
+        : ServiceResult.of(() -> select(part, id)).toOptional().map(Selected::id).orElse(id);
   }
 
   /**
@@ -228,26 +238,32 @@ final class ValueValidator {
    *
    * @return the batch to store instead, if values lack Protobuf's message indexes
    */
-  ServiceResult<Optional<ByteBuffer>> validate(RecordBatch batch) {
+  Optional<ByteBuffer> validate(RecordBatch batch) {
     refresh();
-    var result = confirmRejection(ref.cluster()::awaitCurrentView, () -> check(batch));
+    var result =
+        ServiceResult.of(
+            () ->
+                confirmRejection(
+                    ref.cluster()::awaitCurrentView, () -> ServiceResult.of(() -> check(batch))));
     if (result instanceof ServiceResult.Rejected<?> rejected) {
       recordViolation("kafka", rejected.error());
     }
-    return result;
+    return result.orThrow();
   }
 
-  private <T> ServiceResult<T> confirmRejection(
-      Supplier<Boolean> barrier, Supplier<ServiceResult<T>> check) {
+  private <T> T confirmRejection(Supplier<Boolean> barrier, Supplier<ServiceResult<T>> check) {
     ServiceResult<T> result = check.get();
     if (!(result instanceof ServiceResult.Rejected<T>(ServiceError error))
         || error.code().retriable()) {
-      return result;
+      return result.orThrow();
     }
     if (!barrier.get()) {
-      return ServiceResult.rejected(ref.cluster().staleViewError().notAppended());
+      throw ref.cluster().staleViewError().notAppended().exception();
     }
-    return refresh() ? check.get() : result;
+    if (refresh()) {
+      return check.get().orThrow();
+    }
+    return result.orThrow();
   }
 
   private void recordViolation(String protocol, ServiceError error) {
@@ -256,14 +272,12 @@ final class ValueValidator {
     }
   }
 
-  private ServiceResult<Event> checkKey(Event event) {
+  private Event checkKey(Event event) {
     ByteBuffer key = event.key();
     Event.Encoding encoding = event.encoding();
     boolean hasSchemaId = encoding.keySchemaId() != Event.NO_SCHEMA;
     if (key == null) {
-      return hasSchemaId
-          ? invalid("key_schema_id", "key_schema_id requires a key")
-          : ServiceResult.ok(event);
+      return hasSchemaId ? invalid("key_schema_id", "key_schema_id requires a key") : event;
     }
     if (!hasSchemaId && !validatesKeys && encoding.isKeyJson()) {
       return invalid(
@@ -273,31 +287,30 @@ final class ValueValidator {
               + Topic.keySubject(ref.topic().name()));
     }
     if (!hasSchemaId && (!validatesKeys || ValueDecoder.isFramed(key))) {
-      return checkStoredKey(key).map(_ -> event);
+      checkStoredKey(key);
+      return event;
     }
     Conversion<byte[]> encode =
         schema -> encoding.isKeyJson() ? schema.keyFromJson(key) : schema.keyFromText(key);
-    return select(Part.KEY, encoding.keySchemaId())
-        .then(
-            version ->
-                convert(
-                    version, key, schema -> WireFormat.frame(version.id(), encode.apply(schema))))
-        .then(framed -> checkSize(event.withEncodedKey(ByteBuffer.wrap(framed))));
+    Selected version = select(Part.KEY, encoding.keySchemaId());
+    byte[] framed =
+        convert(version, key, schema -> WireFormat.frame(version.id(), encode.apply(schema)));
+    return checkSize(event.withEncodedKey(ByteBuffer.wrap(framed)));
   }
 
   /**
    * A key that lacks Protobuf's message indexes stays as it is, because its producer has chosen the
    * partition by its bytes.
    */
-  private ServiceResult<Storage> checkStoredKey(ByteBuffer key) {
-    return validatesKeys ? checkFramed(Part.KEY, key) : ServiceResult.ok(Storage.UNCHANGED);
+  private Storage checkStoredKey(ByteBuffer key) {
+    return validatesKeys ? checkFramed(Part.KEY, key) : Storage.UNCHANGED;
   }
 
-  private static <T> ServiceResult<T> invalid(String field, String detail) {
-    return ServiceResult.rejected(ServiceError.invalid(field, detail).notAppended());
+  private static <T> T invalid(String field, String detail) {
+    throw ServiceError.invalid(field, detail).notAppended().exception();
   }
 
-  private ServiceResult<Event> checkValue(Event event) {
+  private Event checkValue(Event event) {
     ByteBuffer value = event.value();
     int schemaId = event.encoding().schemaId();
     boolean hasSchemaId = schemaId != Event.NO_SCHEMA;
@@ -311,20 +324,19 @@ final class ValueValidator {
           "schema_id requires a JSON value, and a topic without schema_validation=plain");
     }
     if (value == null) {
-      return ServiceResult.ok(event);
+      return event;
     }
-    return needsEncoding
-        ? select(Part.VALUE, schemaId).then(schema -> encode(schema, event, value))
-        : checkStored(value)
-            .then(
-                storage ->
-                    storage == Storage.UNCHANGED
-                        ? ServiceResult.ok(event)
-                        : checkSize(
-                            event.withEncodedValue(WireFormat.withFirstMessageIndex(value))));
+    if (needsEncoding) {
+      Selected schema = select(Part.VALUE, schemaId);
+      return encode(schema, event, value);
+    }
+    Storage storage = checkStored(value);
+    return storage == Storage.UNCHANGED
+        ? event
+        : checkSize(event.withEncodedValue(WireFormat.withFirstMessageIndex(value)));
   }
 
-  private ServiceResult<Optional<ByteBuffer>> check(RecordBatch batch) {
+  private Optional<ByteBuffer> check(RecordBatch batch) {
     budget.beginBatch();
     boolean needsPermit =
         batch.compression() != Compression.NONE || batch.recordCount() > MAX_RECORDS_WITHOUT_PERMIT;
@@ -335,11 +347,11 @@ final class ValueValidator {
         int count = Math.min(MAX_SORTED_RECORDS, batch.recordCount() - first);
         Failure failure = checkRecords(records, first, count, incomplete).orElse(null);
         if (failure != null) {
-          return ServiceResult.rejected(failure.error().atIndex(first + failure.index()));
+          throw failure.error().atIndex(first + failure.index()).exception();
         }
       }
       if (incomplete.isEmpty()) {
-        return ServiceResult.ok(Optional.empty());
+        return Optional.empty();
       }
       return uncompressedBytes(batch) <= RecordBatch.MAX_BYTES
           ? addMessageIndexes(batch, incomplete)
@@ -400,7 +412,7 @@ final class ValueValidator {
               ServiceResult<Storage> result =
                   tombstones.get(i)
                       ? ServiceResult.ok(Storage.UNCHANGED)
-                      : checkStored(values.apply(i));
+                      : ServiceResult.of(() -> checkStored(values.apply(i)));
               if (result instanceof ServiceResult.Ok<Storage>(Storage storage)) {
                 incomplete.set(first + i, storage == Storage.WITH_MESSAGE_INDEX);
               }
@@ -416,11 +428,14 @@ final class ValueValidator {
             keys.apply(i)
                 .map(key -> WireFormat.schemaId(key).orElse(Event.NO_SCHEMA))
                 .orElse(Event.NO_SCHEMA),
-        i -> keys.apply(i).map(this::checkStoredKey).orElse(ServiceResult.ok(Storage.UNCHANGED)));
+        i ->
+            keys.apply(i)
+                .map(arg0 -> ServiceResult.of(() -> checkStoredKey(arg0)))
+                .orElse(ServiceResult.ok(Storage.UNCHANGED)));
   }
 
-  private ServiceResult<Optional<ByteBuffer>> addMessageIndexes(
-      RecordBatch batch, BitSet incomplete) throws CorruptBatchException {
+  private Optional<ByteBuffer> addMessageIndexes(RecordBatch batch, BitSet incomplete)
+      throws CorruptBatchException {
     // The permit bounds the number of builders, each with a copy of its batch.
     budget.throttle().beforeConverting(batch.sizeBytes());
     try {
@@ -440,58 +455,56 @@ final class ValueValidator {
       }
       ByteBuffer rebuilt = builder.build(true);
       BatchPatch.copyProducer(batch, rebuilt);
-      return ServiceResult.ok(Optional.of(rebuilt));
+      return Optional.of(rebuilt);
     } finally {
       budget.throttle().release();
     }
   }
 
   /** Validates a value that the client has encoded. */
-  private ServiceResult<Storage> checkStored(ByteBuffer value) {
+  private Storage checkStored(ByteBuffer value) {
 
     return switch (mode) {
-      case OFF -> ServiceResult.ok(Storage.UNCHANGED);
-      case PLAIN ->
-          ValueDecoder.isFramed(value)
-              ? violation(
-                  Part.VALUE,
-                  "the value starts with a schema id, but the topic requires plain JSON",
-                  "")
-              : select(Part.VALUE, Event.NO_SCHEMA)
-                  .then(version -> convert(version, value, schema -> checkPlain(schema, value)));
+      case OFF -> Storage.UNCHANGED;
+      case PLAIN -> {
+        if (ValueDecoder.isFramed(value)) {
+          yield violation(
+              Part.VALUE,
+              "the value starts with a schema id, but the topic requires plain JSON",
+              "");
+        }
+        Selected version = select(Part.VALUE, Event.NO_SCHEMA);
+        yield convert(version, value, schema -> checkPlain(schema, value));
+      }
       case FRAMED -> checkFramed(Part.VALUE, value);
     };
   }
 
-  private ServiceResult<Storage> checkFramed(Part part, ByteBuffer bytes) {
-    return ValueDecoder.isFramed(bytes)
-        ? select(part, WireFormat.schemaId(bytes).orElseThrow())
-            .then(version -> convert(version, bytes, schema -> checkPayload(schema, bytes)))
-        : violation(
-            part,
-            "the "
-                + part.text()
-                + " does not start with a schema id: use a schema registry serializer",
-            "");
+  private Storage checkFramed(Part part, ByteBuffer bytes) {
+    if (ValueDecoder.isFramed(bytes)) {
+      Selected version = select(part, WireFormat.schemaId(bytes).orElseThrow());
+      return convert(version, bytes, schema -> checkPayload(schema, bytes));
+    }
+    return violation(
+        part,
+        "the " + part.text() + " does not start with a schema id: use a schema registry serializer",
+        "");
   }
 
   /** Returns the schema with the given id, or the subject's latest for {@link Event#NO_SCHEMA}. */
-  private ServiceResult<Selected> select(Part part, int requestedId) {
+  private Selected select(Part part, int requestedId) {
     if (selected != null && selected.part() == part && selected.requestedId() == requestedId) {
-      return ServiceResult.ok(selected);
+      return selected;
     }
-    return resolveId(part, requestedId)
-        .map(
-            id -> {
-              selected = new Selected(part, requestedId, registry.schema(id).orElseThrow());
-              return selected;
-            });
+    Integer id = resolveId(part, requestedId);
+    selected = new Selected(part, requestedId, registry.schema(id).orElseThrow());
+    return selected;
   }
 
-  private ServiceResult<Integer> resolveId(Part part, int requestedId) {
+  private Integer resolveId(Part part, int requestedId) {
     if (part == Part.KEY ? !validatesKeys : mode == SchemaValidation.OFF) {
       return registry.schema(requestedId).isPresent()
-          ? ServiceResult.ok(requestedId)
+          ? requestedId
           : violation(part, "schema " + requestedId + " is not registered", "");
     }
     String name =
@@ -501,10 +514,14 @@ final class ValueValidator {
           .subject(name)
           .latest()
           .map(version -> ServiceResult.ok(version.schemaId()))
-          .orElseGet(() -> violation(part, "subject " + name + " has no versions", ""));
+          .orElseGet(
+              () ->
+                  ServiceResult.of(
+                      () -> violation(part, "subject " + name + " has no versions", "")))
+          .orThrow();
     }
     return registry.subject(name).liveVersionOf(requestedId).isPresent()
-        ? ServiceResult.ok(requestedId)
+        ? requestedId
         : violation(part, "subject " + name + " has no version with schema " + requestedId, "");
   }
 
@@ -525,14 +542,14 @@ final class ValueValidator {
     return Storage.UNCHANGED;
   }
 
-  private ServiceResult<Event> encode(Selected version, Event event, ByteBuffer json) {
-    return convert(version, json, schema -> WireFormat.frame(version.id(), schema.fromJson(json)))
-        .then(framed -> checkSize(event.withEncodedValue(ByteBuffer.wrap(framed))));
+  private Event encode(Selected version, Event event, ByteBuffer json) {
+    byte[] framed =
+        convert(version, json, schema -> WireFormat.frame(version.id(), schema.fromJson(json)));
+    return checkSize(event.withEncodedValue(ByteBuffer.wrap(framed)));
   }
 
   /** A large value needs memory for its tree and for its result. */
-  private <T> ServiceResult<T> convert(
-      Selected version, ByteBuffer value, Conversion<T> conversion) {
+  private <T> T convert(Selected version, ByteBuffer value, Conversion<T> conversion) {
     if (value.remaining() <= ConversionMemory.SMALL_RESULT_BYTES) {
       return convertQuicklyIfPossible(version, value, conversion);
     }
@@ -543,7 +560,7 @@ final class ValueValidator {
   }
 
   /** A value with expensive patterns is throttled like a large one. */
-  private <T> ServiceResult<T> convertQuicklyIfPossible(
+  private <T> T convertQuicklyIfPossible(
       Selected version, ByteBuffer value, Conversion<T> conversion) {
     try {
       return convertThrottled(
@@ -555,16 +572,17 @@ final class ValueValidator {
     }
   }
 
-  private <T> ServiceResult<T> convertThrottled(
-      Selected version, int valueBytes, Conversion<T> conversion) {
+  private <T> T convertThrottled(Selected version, int valueBytes, Conversion<T> conversion) {
     try {
-      return switch (budget.acquire(registry, version.schema(), valueBytes)) {
-        case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema) ->
-            ServiceResult.ok(conversion.apply(schema));
-        case ServiceResult.Rejected<ParsedSchema>(ServiceError error) ->
-            error.code() == ErrorCode.INVALID_SCHEMA
-                ? violation(version.part(), error.detail(), "")
-                : ServiceResult.rejected(error.notAppended());
+      return switch (ServiceResult.of(
+          () -> budget.acquire(registry, version.schema(), valueBytes))) {
+        case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema) -> conversion.apply(schema);
+        case ServiceResult.Rejected<ParsedSchema>(ServiceError error) -> {
+          if (error.code() != ErrorCode.INVALID_SCHEMA) {
+            throw error.notAppended().exception();
+          }
+          yield violation(version.part(), error.detail(), "");
+        }
       };
     } catch (SchemaViolationException e) {
       return violation(version, e);
@@ -573,14 +591,16 @@ final class ValueValidator {
     }
   }
 
-  private ServiceResult<Event> checkSize(Event encoded) {
-    Optional<ServiceError> tooLarge = EventRules.validateSize(ref.topic(), encoded);
-    return tooLarge.isEmpty()
-        ? ServiceResult.ok(encoded)
-        : ServiceResult.rejected(tooLarge.get().withContext("after encoding"));
+  private Event checkSize(Event encoded) {
+    Optional<ServiceError> tooLarge =
+        ServiceResult.errorOf(() -> EventRules.validateSize(ref.topic(), encoded));
+    if (tooLarge.isPresent()) {
+      throw tooLarge.get().withContext("after encoding").exception();
+    }
+    return encoded;
   }
 
-  private static <T> ServiceResult<T> violation(Selected version, SchemaViolationException cause) {
+  private static <T> T violation(Selected version, SchemaViolationException cause) {
     return violation(
         version.part(),
         "the "
@@ -592,11 +612,11 @@ final class ValueValidator {
         cause.pointer());
   }
 
-  private static <T> ServiceResult<T> violation(Part part, String detail, String pointer) {
-    return ServiceResult.rejected(
-        ServiceError.of(ErrorCode.SCHEMA_VIOLATION, detail)
-            .inField(part.text())
-            .with(new ErrorDetail.Pointer(pointer))
-            .notAppended());
+  private static <T> T violation(Part part, String detail, String pointer) {
+    throw ServiceError.of(ErrorCode.SCHEMA_VIOLATION, detail)
+        .inField(part.text())
+        .with(new ErrorDetail.Pointer(pointer))
+        .notAppended()
+        .exception();
   }
 }

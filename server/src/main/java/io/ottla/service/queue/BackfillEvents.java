@@ -7,6 +7,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.OperationType;
 import io.ottla.state.queue.Backfill;
 import io.ottla.state.queue.FilterHistory.Span;
+import io.ottla.state.queue.QueueResult;
 import io.ottla.state.queue.Resend;
 import io.ottla.storage.record.StoredRecord;
 import java.util.HashMap;
@@ -33,54 +34,52 @@ public final class BackfillEvents {
   private BackfillEvents() {}
 
   /** Backfills as far as one request may search. Safe to repeat. */
-  public static ServiceResult<Backfilled> run(ServedQueue queue) {
+  public static Backfilled run(ServedQueue queue) {
     var audit = queue.beginAudit(OperationType.QUEUE_BACKFILL);
-    ServiceResult<Backfilled> result = queue.awaitReady().then(new BackfillEvents()::backfillAll);
-    return audit.with("count", result.toOptional().map(Backfilled::count)).end(result);
+    ServiceResult<Backfilled> result =
+        ServiceResult.of(() -> queue.awaitReady())
+            .then(arg0 -> ServiceResult.of(() -> new BackfillEvents().backfillAll(arg0)));
+    return audit
+        .with("count", result.toOptional().map(Backfilled::count))
+        .call(() -> result.orThrow());
   }
 
-  private ServiceResult<Backfilled> backfillAll(ServedQueue queue) {
+  private Backfilled backfillAll(ServedQueue queue) {
     for (QueuePartition partition : queue.partitions()) {
       ServiceResult<Boolean> isComplete =
-          partition
-              .queryOrError(new QueueQuery.PlanBackfill())
-              .then(plan -> backfill(partition, plan));
+          ServiceResult.of(() -> partition.queryOrError(new QueueQuery.PlanBackfill()))
+              .then(plan -> ServiceResult.of(() -> backfill(partition, plan)));
       if (!isComplete.toOptional().orElse(false)) {
         // An error would hide the count. If it persists, the next request gets it.
-        return count > 0
-            ? ServiceResult.ok(new Backfilled(count, false))
-            : isComplete.map(_ -> new Backfilled(0, false));
+        if (count > 0) {
+          return new Backfilled(count, false);
+        }
+        isComplete.orThrow();
+        return new Backfilled(0, false);
       }
     }
-    return ServiceResult.ok(new Backfilled(count, true));
+    return new Backfilled(count, true);
   }
 
-  private ServiceResult<Boolean> backfill(QueuePartition partition, Backfill.Plan plan) {
+  private Boolean backfill(QueuePartition partition, Backfill.Plan plan) {
     long fromOffset = plan.history().backfillFrom(plan.filter());
     long endOffset = plan.history().currentFrom();
     if (fromOffset >= endOffset) {
-      return plan.unmatchedJobs() == 0
-          ? ServiceResult.ok(true)
-          : add(partition, plan, endOffset, List.of());
+      return plan.unmatchedJobs() == 0 ? true : add(partition, plan, endOffset, List.of());
     }
-    return search
-        .find(partition, fromOffset, endOffset, (record, test) -> wasSkipped(plan, record, test))
-        .then(
-            matches ->
-                add(partition, plan, matches.nextOffset().orElse(endOffset), matches.offsets()));
+    LogSearch.Matches matches =
+        search.find(
+            partition, fromOffset, endOffset, (record, test) -> wasSkipped(plan, record, test));
+    return add(partition, plan, matches.nextOffset().orElse(endOffset), matches.offsets());
   }
 
   /** Adds the skipped events below an offset, and returns whether the partition is complete. */
-  private ServiceResult<Boolean> add(
+  private Boolean add(
       QueuePartition partition, Backfill.Plan plan, long endOffset, List<Long> offsets) {
-    return partition
-        .backfill(new Backfill(plan.filter(), endOffset, new Resend(offsets)))
-        .map(
-            result -> {
-              count += result.returned();
-              return endOffset >= plan.history().currentFrom()
-                  && plan.unmatchedJobs() <= Resend.MAX_OFFSETS;
-            });
+    QueueResult.ResendResult result =
+        partition.backfill(new Backfill(plan.filter(), endOffset, new Resend(offsets)));
+    count += result.returned();
+    return endOffset >= plan.history().currentFrom() && plan.unmatchedJobs() <= Resend.MAX_OFFSETS;
   }
 
   private boolean wasSkipped(Backfill.Plan plan, StoredRecord record, LogSearch.FilterTest test)

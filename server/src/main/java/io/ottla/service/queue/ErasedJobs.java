@@ -36,7 +36,7 @@ public final class ErasedJobs {
 
   /** Receives the jobs of one queue among some offsets of a partition. */
   private interface Visitor {
-    ServiceResult<?> visit(QueuePartition partition, List<Long> offsets, JobCount jobs);
+    void visit(QueuePartition partition, List<Long> offsets, JobCount jobs);
   }
 
   /**
@@ -57,26 +57,33 @@ public final class ErasedJobs {
    * @return {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable error if a
    *     partition or the bucket is unavailable
    */
-  public ServiceResult<Done> check(boolean isForced) {
+  public void check(boolean isForced) {
     if (isForced) {
-      return ServiceResult.ok(Done.DONE);
+
+      return;
     }
     SortedMap<String, JobCount> byQueue = new TreeMap<>();
-    return visitAll(
-            (partition, _, jobs) ->
-                ServiceResult.ok(byQueue.merge(partition.queue().name(), jobs, JobCount::plus)))
-        .mapError(
-            error -> error.withContext("without \"force\", the unfinished jobs must be counted"))
-        .then(
-            done ->
-                byQueue.isEmpty()
-                    ? ServiceResult.ok(done)
-                    : ServiceResult.rejected(
-                        QueueLosses.rejectErasure(
-                            cluster,
-                            topic,
-                            byQueue.values().stream().reduce(JobCount.NONE, JobCount::plus),
-                            new TreeSet<>(byQueue.keySet()))));
+    Done done =
+        ServiceResult.ofVoid(
+                () ->
+                    visitAll(
+                        (partition, _, jobs) ->
+                            ServiceResult.ok(
+                                    byQueue.merge(partition.queue().name(), jobs, JobCount::plus))
+                                .orThrow()))
+            .mapError(
+                error ->
+                    error.withContext("without \"force\", the unfinished jobs must be counted"))
+            .orThrow();
+    if (!byQueue.isEmpty()) {
+      throw QueueLosses.rejectErasure(
+              cluster,
+              topic,
+              byQueue.values().stream().reduce(JobCount.NONE, JobCount::plus),
+              new TreeSet<>(byQueue.keySet()))
+          .exception();
+    }
+    ServiceResult.ok(done).orThrow();
   }
 
   /**
@@ -84,36 +91,37 @@ public final class ErasedJobs {
    *
    * @return the counts of this instance, or a retriable error after which some jobs may be left
    */
-  public ServiceResult<CancelErasedResult> cancel() {
-    return visitAll(
-            (partition, offsets, _) ->
-                partition
-                    .cancelErased(new CancelErased(offsets))
-                    .map(result -> cancelled = cancelled.plus(result)))
-        .map(_ -> cancelled);
+  public CancelErasedResult cancel() {
+    visitAll(
+        (partition, offsets, _) ->
+            ServiceResult.of(() -> partition.cancelErased(new CancelErased(offsets)))
+                .map(result -> cancelled = cancelled.plus(result))
+                .orThrow());
+    return cancelled;
   }
 
-  private ServiceResult<Done> visitAll(Visitor visitor) {
+  private void visitAll(Visitor visitor) {
     for (int number = 0; number < endOffsets.size(); number++) {
       var id = new PartitionId(topic.id(), number);
       long offset = 0;
       while (offset < endOffsets.get(number) && !cluster.view().queuesOf(topic.name()).isEmpty()) {
         var query = new LeaderQuery.FindJobsOfKeys(id, keys, offset, endOffsets.get(number));
-        switch (LeaderRetry.call(
-                cluster, () -> cluster.dataGroup(topic, id.partition()).queryLeader(query))
-            .then(found -> visit(id, found, visitor))) {
+        switch (ServiceResult.of(
+                () ->
+                    LeaderRetry.call(
+                        cluster, () -> cluster.dataGroup(topic, id.partition()).queryLeader(query)))
+            .then(found -> ServiceResult.of(() -> visit(id, found, visitor)))) {
           case ServiceResult.Ok<Long>(Long nextOffset) -> offset = nextOffset;
           case ServiceResult.Rejected<Long>(var error) -> {
-            return ServiceResult.rejected(error);
+            throw error.exception();
           }
         }
       }
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   /** Visits the queues that still exist, and returns where the search continues. */
-  private ServiceResult<Long> visit(PartitionId id, JobsOfKeys found, Visitor visitor) {
+  private Long visit(PartitionId id, JobsOfKeys found, Visitor visitor) {
     ServiceResult<?> result = ServiceResult.ok(Done.DONE);
     for (var jobs : found.bySource().entrySet()) {
       Optional<QueuePartition> partition =
@@ -123,9 +131,14 @@ public final class ErasedJobs {
               .flatMap(queue -> ServedQueue.ofPartition(cluster, queue, id))
               .map(queue -> queue.partitions().getFirst());
       if (partition.isPresent()) {
-        result = result.then(_ -> visitor.visit(partition.get(), found.offsets(), jobs.getValue()));
+        result =
+            result.then(
+                _ ->
+                    ServiceResult.ofVoid(
+                        () -> visitor.visit(partition.get(), found.offsets(), jobs.getValue())));
       }
     }
-    return result.map(_ -> found.nextOffset());
+    result.orThrow();
+    return found.nextOffset();
   }
 }

@@ -48,7 +48,9 @@ final class JobReader {
   JobPage page(Optional<JobState> state, long first, long end) throws IOException {
     matcher.beginPage();
     var query = new QueueQuery.ListJobs(state, first, end);
-    return orThrow(LeaderRetry.call(partition.cluster(), () -> partition.queryOrError(query)));
+    return orThrow(
+        ServiceResult.of(
+            () -> LeaderRetry.call(partition.cluster(), () -> partition.queryOrError(query))));
   }
 
   /** Returns the job at an offset, or empty if there is no committed event. */
@@ -62,7 +64,8 @@ final class JobReader {
     }
     // A deleted record can still be in the cache, or share its batch with remaining ones.
     long startOffset =
-        orThrow(LeaderRetry.call(partition.cluster(), partition::offsets)).logStartOffset();
+        orThrow(ServiceResult.of(() -> LeaderRetry.call(partition.cluster(), partition::offsets)))
+            .logStartOffset();
     return offset < startOffset ? Optional.empty() : read(page, page.finishedAt(offset), offset);
   }
 
@@ -154,7 +157,10 @@ final class JobReader {
   private boolean matchesFilter(StoredRecord record) throws IOException {
     Optional<String> text = partition.queue().settings().filter();
     return text.isEmpty()
-        || matcher.matches(orThrow(Filter.compile(text.get())), partition.topic().name(), record);
+        || matcher.matches(
+            orThrow(ServiceResult.of(() -> Filter.compile(text.get()))),
+            partition.topic().name(),
+            record);
   }
 
   private static <T> T orThrow(ServiceResult<T> result) throws JobLookupException {

@@ -10,6 +10,7 @@ import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -20,10 +21,12 @@ import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.service.queue.JobSelector.ById;
 import io.ottla.service.queue.JobSelector.ByPosition;
 import io.ottla.service.queue.JobSelector.Named;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
+import io.ottla.state.queue.QueueResult;
 import io.ottla.state.queue.QueueState;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
@@ -76,14 +79,13 @@ public final class Jobs {
     }
 
     /** Fails during an outage, because a skipped job with the same id would run unchanged. */
-    private ServiceResult<JobChanges> toChanges(ServiceResult<List<Position>> changed) {
+    private JobChanges toChanges(ServiceResult<List<Position>> changed) {
       if (changed instanceof ServiceResult.Ok<?> && bucketError.isPresent()) {
         String text = "the readable jobs were changed, but " + UnreadableJobs.describe(unreadable);
-        return ServiceResult.rejected(bucketError.get().withContext(text));
+        throw bucketError.get().withContext(text).exception();
       }
-      return changed
-          .mapError(this::explain)
-          .map(positions -> changesOf(positions, jobs.size() - positions.size(), unreadable));
+      List<Position> positions = changed.mapError(this::explain).orThrow();
+      return changesOf(positions, jobs.size() - positions.size(), unreadable);
     }
   }
 
@@ -110,28 +112,32 @@ public final class Jobs {
    * TRANSACTION_OPEN}. A search for an id skips the jobs that it cannot read. If it finds no other
    * while the bucket is unavailable, it fails with {@code BUCKET_UNAVAILABLE}.
    */
-  public ServiceResult<Selection> find(ServedQueue queue, Named selector, ReadLimits limits) {
-    return selectAll(queue, selector, limits)
-        .then(
-            found -> {
-              // An id may have been used again since its earlier job was cancelled or
-              // dead-lettered.
-              boolean isFound =
-                  found.jobs().stream()
-                      .anyMatch(
-                          job -> job.state().isUnfinished() || selector instanceof ByPosition);
-              return isFound
-                  ? ServiceResult.ok(found)
-                  : awaitAllStable(queue).then(_ -> selectAll(queue, selector, limits));
-            })
-        .then(
-            found ->
-                found.jobs().isEmpty()
-                    ? Jobs.<Selection>notFound().mapError(found::explain)
-                    : ServiceResult.ok(found));
+  public Selection find(ServedQueue queue, Named selector, ReadLimits limits) {
+    Selection foundTmp =
+        ServiceResult.of(() -> selectAll(queue, selector, limits))
+            .then(
+                found -> {
+                  // An id may have been used again since its earlier job was cancelled or
+                  // dead-lettered.
+                  boolean isFound =
+                      found.jobs().stream()
+                          .anyMatch(
+                              job -> job.state().isUnfinished() || selector instanceof ByPosition);
+                  return isFound
+                      ? ServiceResult.ok(found)
+                      : ServiceResult.ofVoid(() -> awaitAllStable(queue))
+                          .then(_ -> ServiceResult.of(() -> selectAll(queue, selector, limits)));
+                })
+            .orThrow();
+    if (foundTmp.jobs().isEmpty()) {
+      return ServiceResult.of(() -> Jobs.<Selection>notFound())
+          .mapError(foundTmp::explain)
+          .orThrow();
+    }
+    return foundTmp;
   }
 
-  private ServiceResult<Selection> selectAll(ServedQueue queue, Named selector, ReadLimits limits) {
+  private Selection selectAll(ServedQueue queue, Named selector, ReadLimits limits) {
     List<Job> jobs = new ArrayList<>();
     var matcher = new JobMatcher(queue.cluster());
     var collector =
@@ -142,10 +148,15 @@ public final class Jobs {
     List<UnreadableJobs> unreadable = new ArrayList<>();
     Optional<ServiceError> bucketError = Optional.empty();
     for (QueuePartition partition : queue.partitions()) {
-      switch (readAndCollect(
-          partition, matcher, collector, reader -> select(reader, selector, collector, jobs))) {
+      switch (ServiceResult.of(
+          () ->
+              readAndCollect(
+                  partition,
+                  matcher,
+                  collector,
+                  reader -> select(reader, selector, collector, jobs)))) {
         case ServiceResult.Rejected<JobReader>(ServiceError error) -> {
-          return ServiceResult.rejected(error);
+          throw error.exception();
         }
         case ServiceResult.Ok<JobReader>(JobReader reader) -> {
           reader.unreadable().ifPresent(unreadable::add);
@@ -153,7 +164,7 @@ public final class Jobs {
         }
       }
     }
-    return ServiceResult.ok(new Selection(jobs, unreadable, bucketError));
+    return new Selection(jobs, unreadable, bucketError);
   }
 
   /** Adds the selected jobs of one partition to a list. The reader then knows what it skipped. */
@@ -198,35 +209,32 @@ public final class Jobs {
     return jobs.add(new Job(event, job.state(), job.history()));
   }
 
-  private static ServiceResult<?> awaitAllStable(ServedQueue queue) {
+  private static void awaitAllStable(ServedQueue queue) {
     ServiceResult<?> result = ServiceResult.ok(queue);
     for (QueuePartition partition : queue.partitions()) {
-      result = result.then(_ -> awaitStable(partition));
+      result = result.then(_ -> ServiceResult.of(() -> awaitStable(partition)));
     }
-    return result;
+    result.orThrow();
   }
 
   /** Waits until the events that the partition has now are below its last stable offset. */
-  private static ServiceResult<Long> awaitStable(QueuePartition partition) {
-    return LeaderRetry.call(partition.cluster(), partition::offsets)
-        .then(
-            offsets ->
-                offsets.lastStableOffset() >= offsets.logEndOffset()
-                        || becomesStable(partition, offsets.logEndOffset())
-                    ? ServiceResult.ok(offsets.logEndOffset())
-                    : ServiceResult.rejected(
-                        ServiceError.of(
-                                ErrorCode.TRANSACTION_OPEN,
-                                "the job may be behind an open transaction in topic "
-                                    + partition.topic().name())
-                            .retrySoon()));
+  private static Long awaitStable(QueuePartition partition) {
+    LogOffsets offsets = LeaderRetry.call(partition.cluster(), partition::offsets);
+    if (offsets.lastStableOffset() < offsets.logEndOffset()
+        && !becomesStable(partition, offsets.logEndOffset())) {
+      throw ServiceError.of(
+              ErrorCode.TRANSACTION_OPEN,
+              "the job may be behind an open transaction in topic " + partition.topic().name())
+          .retrySoon()
+          .exception();
+    }
+    return offsets.logEndOffset();
   }
 
   private static boolean becomesStable(QueuePartition partition, long endOffset) {
     long deadlineNanos = System.nanoTime() + TRANSACTION_WAIT.toNanos();
     try (Waiter waiter = partition.cluster().waiters().register(List.of(partition.id()))) {
-      while (partition
-          .offsets()
+      while (ServiceResult.of(() -> partition.offsets())
           .toOptional()
           .filter(now -> now.lastStableOffset() >= endOffset)
           .isEmpty()) {
@@ -258,25 +266,25 @@ public final class Jobs {
    *
    * <p>See also the errors of {@link #find}.
    */
-  public ServiceResult<JobChanges> change(
-      ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
+  public JobChanges change(ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
     return switch (action) {
       case JobAction.SetDueTime _ when action.equals(JobAction.cancel()) ->
           cancel(queue, selector, limits);
-      case JobAction.SetDueTime(long dueMs) ->
-          find(queue, selector, limits)
-              .then(
-                  found ->
-                      action
-                          .describe(beginAudit(action.operation(), positionsOf(found)))
-                          .end(found.toChanges(checkAndReschedule(found.jobs(), dueMs))));
+      case JobAction.SetDueTime(long dueMs) -> {
+        Selection foundTmp0 = find(queue, selector, limits);
+        yield action
+            .describe(beginAudit(action.operation(), positionsOf(foundTmp0)))
+            .call(
+                () ->
+                    foundTmp0.toChanges(
+                        ServiceResult.of(() -> checkAndReschedule(foundTmp0.jobs(), dueMs))));
+      }
       case JobAction.Settle settle when selector instanceof ByPosition positions ->
           settle(queue, settle, positions, List.of());
-      case JobAction.Settle settle ->
-          find(queue, selector, limits)
-              .then(
-                  found ->
-                      settle(queue, settle, ByPosition.of(positionsOf(found)), found.unreadable()));
+      case JobAction.Settle settle -> {
+        Selection found = find(queue, selector, limits);
+        yield settle(queue, settle, ByPosition.of(positionsOf(found)), found.unreadable());
+      }
     };
   }
 
@@ -284,24 +292,15 @@ public final class Jobs {
    * Counts the jobs whose state allows an action, and changes nothing. Fails like {@link #find},
    * and with {@code DELAY_EXCEEDS_RETENTION}.
    */
-  public ServiceResult<JobChanges> dryRun(
-      ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
-    return find(queue, selector, limits)
-        .then(
-            found -> {
-              List<Job> jobs =
-                  found.jobs().stream().filter(job -> wouldChange(action, job)).toList();
-              int skipped = found.jobs().size() - jobs.size();
-              var changes =
-                  new JobChanges(
-                      jobs.size(),
-                      List.of(),
-                      skipped,
-                      List.of(),
-                      found.unreadable(),
-                      Optional.empty());
-              return validateDelays(jobs, action).map(_ -> changes);
-            });
+  public JobChanges dryRun(ServedQueue queue, Named selector, JobAction action, ReadLimits limits) {
+    Selection found = find(queue, selector, limits);
+    List<Job> jobs = found.jobs().stream().filter(job -> wouldChange(action, job)).toList();
+    int skipped = found.jobs().size() - jobs.size();
+    var changes =
+        new JobChanges(
+            jobs.size(), List.of(), skipped, List.of(), found.unreadable(), Optional.empty());
+    validateDelays(jobs, action);
+    return changes;
   }
 
   /** Unlike a matching job, a named one is rescheduled if it is due, and discarded if it blocks. */
@@ -326,8 +325,8 @@ public final class Jobs {
     return new JobChanges(jobs.size(), jobs, skipped, List.of(), unreadable, Optional.empty());
   }
 
-  private ServiceResult<JobChanges> cancel(ServedQueue queue, Named selector, ReadLimits limits) {
-    ServiceResult<Selection> selected = find(queue, selector, limits);
+  private JobChanges cancel(ServedQueue queue, Named selector, ReadLimits limits) {
+    ServiceResult<Selection> selected = ServiceResult.of(() -> find(queue, selector, limits));
     if (selector instanceof ByPosition positions
         && positions.size() == 1
         && selected instanceof ServiceResult.Rejected<Selection>(ServiceError error)
@@ -336,14 +335,18 @@ public final class Jobs {
       QueuePartition partition =
           queue.filtered(each -> !positions.offsetsIn(each).isEmpty()).partitions().getFirst();
       var position = new Position(partition, positions.offsetsIn(partition).first());
-      return beginAudit(OperationType.JOB_CANCEL, List.of(position))
-          .end(changeOne(position, new ChangeJob(position.offset(), QueueState.NEVER, -1)))
-          .map(job -> changesOf(List.of(job), 0, List.of()));
+      Position job =
+          beginAudit(OperationType.JOB_CANCEL, List.of(position))
+              .call(
+                  () ->
+                      changeOne(position, new ChangeJob(position.offset(), QueueState.NEVER, -1)));
+      return changesOf(List.of(job), 0, List.of());
     }
-    return selected.then(
-        found ->
-            beginAudit(OperationType.JOB_CANCEL, positionsOf(found))
-                .end(found.toChanges(changeAll(found.jobs(), QueueState.NEVER))));
+    Selection found = selected.orThrow();
+    return beginAudit(OperationType.JOB_CANCEL, positionsOf(found))
+        .call(
+            () ->
+                found.toChanges(ServiceResult.of(() -> changeAll(found.jobs(), QueueState.NEVER))));
   }
 
   private static List<Position> positionsOf(Selection selection) {
@@ -362,7 +365,7 @@ public final class Jobs {
   }
 
   /** Redrives or discards dead letters, one partition after another. */
-  private ServiceResult<JobChanges> settle(
+  private JobChanges settle(
       ServedQueue queue,
       JobAction.Settle action,
       ByPosition selected,
@@ -377,7 +380,11 @@ public final class Jobs {
         positions.add(positionOf(partition, offset));
       }
       if (!acks.isEmpty()) {
-        count = count.then(sum -> partition.ack(acks).map(result -> sum + result.settledEvents()));
+        count =
+            count.then(
+                sum ->
+                    ServiceResult.of(() -> partition.ack(acks))
+                        .map(result -> sum + result.settledEvents()));
       }
     }
     long settled = count.toOptional().orElse(0L);
@@ -386,22 +393,13 @@ public final class Jobs {
     if (isDiscard) {
       QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", settled);
     }
-    return audit
-        .with("jobs", positions)
-        .with("count", count.toOptional())
-        .end(count)
-        .then(
-            _ ->
-                isDiscard && skipped > 0
-                    ? findUnfinished(queue, selected)
-                    : ServiceResult.ok(List.<Position>of()))
-        .map(
-            unfinished ->
-                new JobChanges(
-                    settled, List.of(), skipped, unfinished, unreadable, Optional.empty()));
+    audit.with("jobs", positions).with("count", count.toOptional()).end(count).orThrow();
+    List<Position> unfinished =
+        isDiscard && skipped > 0 ? findUnfinished(queue, selected) : List.<Position>of();
+    return new JobChanges(settled, List.of(), skipped, unfinished, unreadable, Optional.empty());
   }
 
-  private ServiceResult<List<Position>> findUnfinished(ServedQueue queue, ByPosition selected) {
+  private List<Position> findUnfinished(ServedQueue queue, ByPosition selected) {
     List<Position> jobs = new ArrayList<>();
     var matcher = new JobMatcher(queue.cluster());
     for (QueuePartition partition : queue.partitions()) {
@@ -409,33 +407,35 @@ public final class Jobs {
       if (offsets.isEmpty()) {
         continue;
       }
-      switch (read(partition, matcher, reader -> reader.unfinishedAmong(offsets))) {
+      switch (ServiceResult.of(
+          () -> read(partition, matcher, reader -> reader.unfinishedAmong(offsets)))) {
         case ServiceResult.Rejected<List<Long>>(ServiceError error) -> {
-          return ServiceResult.rejected(error.withContext("the dead letters were discarded"));
+          throw error.withContext("the dead letters were discarded").exception();
         }
         case ServiceResult.Ok<List<Long>>(List<Long> unfinished) ->
             unfinished.forEach(offset -> jobs.add(new Position(partition, offset)));
       }
     }
-    return ServiceResult.ok(jobs);
+    return jobs;
   }
 
-  private ServiceResult<List<Position>> checkAndReschedule(List<Job> selected, long dueMs) {
+  private List<Position> checkAndReschedule(List<Job> selected, long dueMs) {
     List<Job> tracked = selected.stream().filter(job -> job.state().isTracked()).toList();
     List<Job> jobs = tracked.stream().filter(job -> !job.isExhausted()).toList();
     if (jobs.isEmpty()) {
       return tracked.isEmpty() ? notFound() : exhausted();
     }
-    return validateDelays(jobs, new JobAction.SetDueTime(dueMs)).then(_ -> changeAll(jobs, dueMs));
+    validateDelays(jobs, new JobAction.SetDueTime(dueMs));
+    return changeAll(jobs, dueMs);
   }
 
-  private static ServiceResult<?> validateDelays(List<Job> jobs, JobAction action) {
+  private static void validateDelays(List<Job> jobs, JobAction action) {
     ServiceResult<?> checked = ServiceResult.ok(jobs);
     for (Job job : jobs) {
       List<Ack> delay = delayOf(job, action).stream().toList();
-      checked = checked.then(_ -> job.event().partition().validate(delay));
+      checked = checked.then(_ -> ServiceResult.of(() -> job.event().partition().validate(delay)));
     }
-    return checked;
+    checked.orThrow();
   }
 
   /** Returns the new due time, if any, in the form that {@link QueuePartition#validate} checks. */
@@ -450,14 +450,14 @@ public final class Jobs {
   }
 
   /** The state of one job does not keep the others from being changed. */
-  private ServiceResult<List<Position>> changeAll(List<Job> jobs, long dueMs) {
+  private List<Position> changeAll(List<Job> jobs, long dueMs) {
     List<Position> changed = new ArrayList<>();
     ServiceError failure = null;
     for (Job job : jobs) {
       var position = Position.of(job);
       var command =
           new ChangeJob(position.offset(), dueMs, DueTime.of(job.event().record().headers()));
-      if (!(changeOne(position, command)
+      if (!(ServiceResult.of(() -> changeOne(position, command))
           instanceof ServiceResult.Rejected<Position>(ServiceError error))) {
         changed.add(position);
       } else if (error.code() == ErrorCode.JOB_NOT_WAITING) {
@@ -468,87 +468,81 @@ public final class Jobs {
       }
     }
     if (failure != null) {
-      return ServiceResult.rejected(
-          changed.isEmpty()
+      throw (changed.isEmpty()
               ? failure
-              : failure.withContext("only some of the selected jobs were changed"));
+              : failure.withContext("only some of the selected jobs were changed"))
+          .exception();
     }
-    return changed.isEmpty() ? notFound() : ServiceResult.ok(changed);
+    return changed.isEmpty() ? notFound() : changed;
   }
 
-  private ServiceResult<Position> changeOne(Position job, ChangeJob command) {
+  private Position changeOne(Position job, ChangeJob command) {
     QueuePartition partition = job.partition();
-    return partition
-        .changeJob(command)
-        .then(
-            result ->
-                result.isChanged()
-                    ? ServiceResult.ok(job)
-                    : read(
-                            partition,
-                            new JobMatcher(partition.cluster()),
-                            reader -> reader.stateAt(job.offset()))
-                        .then(state -> explainUnchanged(job, state, command)));
+    QueueResult.ChangeJobResult result = partition.changeJob(command);
+    if (result.isChanged()) {
+      return job;
+    }
+    JobState state =
+        read(
+            partition, new JobMatcher(partition.cluster()), reader -> reader.stateAt(job.offset()));
+    return explainUnchanged(job, state, command);
   }
 
-  private static ServiceResult<Position> explainUnchanged(
-      Position job, JobState state, ChangeJob command) {
+  private static Position explainUnchanged(Position job, JobState state, ChangeJob command) {
     return switch (state) {
-      case CANCELLED -> command.isCancellation() ? ServiceResult.ok(job) : notFound();
+      case CANCELLED -> command.isCancellation() ? job : notFound();
       case FINISHED -> notFound();
       case DEAD -> exhausted();
       // A job that is waiting now was in flight when the command was applied.
       case IN_FLIGHT, READY, SCHEDULED, RETRYING, BLOCKED, UNSCANNED ->
-          ServiceResult.rejected(
+          throw new ServiceException(
               ErrorCode.JOB_NOT_WAITING,
               "a worker is processing the job; try again when that attempt has ended");
     };
   }
 
-  private static <T> ServiceResult<T> exhausted() {
-    return ServiceResult.rejected(
+  private static <T> T exhausted() {
+    throw new ServiceException(
         ErrorCode.JOB_NOT_WAITING,
         "the job is a dead letter, or has no attempts left; redrive or discard it");
   }
 
-  private static <T> ServiceResult<T> notFound() {
-    return ServiceResult.rejected(
+  private static <T> T notFound() {
+    throw new ServiceException(
         ErrorCode.JOB_NOT_FOUND,
         "the queue has no such job: it has finished, was cancelled, or never existed");
   }
 
   /** Runs a read that collects jobs, and repeats it if the first job had to wait for memory. */
-  <T> ServiceResult<T> readAndCollect(
+  <T> T readAndCollect(
       QueuePartition partition, JobMatcher matcher, RecordCollector collector, Read<T> read) {
     ServiceResult<T> result;
     do {
-      result = read(partition, matcher, read);
+      result = ServiceResult.of(() -> read(partition, matcher, read));
     } while (collector.awaitMemory());
     collector.releaseUnusedMemory();
-    return result;
+    return result.orThrow();
   }
 
-  <T> ServiceResult<T> read(QueuePartition partition, JobMatcher matcher, Read<T> read) {
+  <T> T read(QueuePartition partition, JobMatcher matcher, Read<T> read) {
     return HeldParts.call(() -> readWithPermit(partition, matcher, read));
   }
 
-  private <T> ServiceResult<T> readWithPermit(
-      QueuePartition partition, JobMatcher matcher, Read<T> read) {
+  private <T> T readWithPermit(QueuePartition partition, JobMatcher matcher, Read<T> read) {
     try {
-      return ServiceResult.ok(read.from(new JobReader(partition, matcher, batchCache)));
+      return read.from(new JobReader(partition, matcher, batchCache));
     } catch (JobLookupException e) {
-      return ServiceResult.rejected(e.error);
+      throw e.error.exception();
     } catch (LeaderCallException e) {
-      return ServiceResult.rejected(e.error());
+      throw e.error().exception();
     } catch (BucketUnavailableException e) {
-      return ServiceResult.rejected(TieredTopics.toError(e));
+      throw TieredTopics.toError(e).exception();
     } catch (DecompressionBusyException e) {
-      return ServiceResult.rejected(RecordCollector.toError(e));
+      throw RecordCollector.toError(e).exception();
     } catch (CorruptBatchException e) {
-      return ServiceResult.rejected(ErrorCode.DAMAGED_RECORD, QueueState.CORRUPTION_REASON);
+      throw new ServiceException(ErrorCode.DAMAGED_RECORD, QueueState.CORRUPTION_REASON);
     } catch (IOException e) {
-      return ServiceResult.rejected(
-          partition.group().readBarrierError().orElseGet(partition::unavailable));
+      throw partition.group().readBarrierError().orElseGet(partition::unavailable).exception();
     }
   }
 }

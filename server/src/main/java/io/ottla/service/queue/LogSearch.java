@@ -8,6 +8,7 @@ import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.RecordCollector;
@@ -74,51 +75,54 @@ public final class LogSearch {
   }
 
   /** Searches the offsets {@code [fromOffset, endOffset)} of a partition. Blocks. */
-  public ServiceResult<Matches> find(
+  public Matches find(
       QueuePartition partition, long fromOffset, long endOffset, Condition condition) {
     ServiceResult<Matches> result =
-        LeaderRetry.call(
-            partition.cluster(),
-            () -> HeldParts.call(() -> findMatches(partition, fromOffset, endOffset, condition)));
+        ServiceResult.of(
+            () ->
+                LeaderRetry.call(
+                    partition.cluster(),
+                    () ->
+                        HeldParts.call(
+                            () -> findMatches(partition, fromOffset, endOffset, condition))));
     result.toOptional().ifPresent(matches -> earlierMatches += matches.offsets().size());
-    return result;
+    return result.orThrow();
   }
 
-  private ServiceResult<Matches> findMatches(
+  private Matches findMatches(
       QueuePartition partition, long fromOffset, long endOffset, Condition condition) {
     PartitionId id = partition.id();
     PartitionReader reader = partition.group().leaderReader().orElse(null);
     LogOffsets offsets =
         reader == null ? null : reader.offsets(id.topicId(), id.partition()).orElse(null);
     if (reader == null || offsets == null) {
-      return ServiceResult.rejected(partition.unavailable());
+      throw partition.unavailable().exception();
     }
     try {
       long firstOffset = sinceMs > 0 ? offsetForSince(reader, id) : offsets.logStartOffset();
       long from = Math.max(fromOffset, firstOffset);
       long end = Math.min(endOffset, offsets.lastStableOffset());
-      return ServiceResult.ok(
-          DecompressionBusyException.retry(
-              () -> {
-                try {
-                  return scan(reader, partition, from, end, condition);
-                } finally {
-                  throttle.release();
-                }
-              }));
+      return DecompressionBusyException.retry(
+          () -> {
+            try {
+              return scan(reader, partition, from, end, condition);
+            } finally {
+              throttle.release();
+            }
+          });
     } catch (DecompressionBusyException e) {
-      return ServiceResult.rejected(RecordCollector.toError(e));
+      throw RecordCollector.toError(e).exception();
     } catch (LeaderCallException e) {
-      return ServiceResult.rejected(e.error());
+      throw e.error().exception();
     } catch (BucketUnavailableException e) {
-      return ServiceResult.rejected(TieredTopics.toError(e));
+      throw TieredTopics.toError(e).exception();
     } catch (CorruptBatchException e) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.DAMAGED_RECORD,
           "partition %s of topic %s has a corrupt batch in the range"
               .formatted(id.partition(), partition.topic().name()));
     } catch (IOException e) {
-      return ServiceResult.rejected(partition.unavailable());
+      throw partition.unavailable().exception();
     }
   }
 

@@ -12,6 +12,7 @@ import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
+import io.ottla.state.queue.QueueResult;
 import io.ottla.state.queue.QueueResult.ChangeJobResult;
 import io.ottla.state.queue.QueueState;
 import io.ottla.storage.record.DueTime;
@@ -53,31 +54,28 @@ public final class MatchingJobs {
   }
 
   /** Lists a page of jobs. Corrupt events are only counted. */
-  public ServiceResult<Jobs.Listing> list(
+  public Jobs.Listing list(
       ServedQueue queue, Matching selector, QueuePosition from, ReadLimits limits) {
     var matcher = new JobMatcher(queue.cluster());
     var search = new JobSearch(selector, /* needsEvents= */ true);
     var collector = new RecordCollector(queue.cluster(), limits);
     List<Job> found = new ArrayList<>();
     JobSearch.Sink sink = match -> Jobs.collect(match.job().orElseThrow(), collector, found);
-    return forEachPartition(
+    Optional<QueuePosition> next =
+        forEachPartition(
             queue,
             from,
             (partition, first) ->
                 jobs.readAndCollect(
-                    partition, matcher, collector, reader -> search.search(reader, first, sink)))
-        .then(
-            next ->
-                next.isPresent() && found.isEmpty() && !search.isLimitReached()
-                    ? ServiceResult.rejected(RecordCollector.memoryExhaustedError())
-                    : ServiceResult.ok(
-                        new Jobs.Listing(
-                            new Page<>(found, next.map(QueuePosition::key)), search.unreadable())));
+                    partition, matcher, collector, reader -> search.search(reader, first, sink)));
+    if (next.isPresent() && found.isEmpty() && !search.isLimitReached()) {
+      throw RecordCollector.memoryExhaustedError().exception();
+    }
+    return new Jobs.Listing(new Page<>(found, next.map(QueuePosition::key)), search.unreadable());
   }
 
   /** Counts a page of jobs by their last error. */
-  public ServiceResult<Summary> summarize(
-      ServedQueue queue, Matching selector, QueuePosition from) {
+  public Summary summarize(ServedQueue queue, Matching selector, QueuePosition from) {
     var matcher = new JobMatcher(queue.cluster());
     var search = new JobSearch(selector, /* needsEvents= */ false);
     Map<Optional<String>, Long> counts = new HashMap<>();
@@ -89,12 +87,13 @@ public final class MatchingJobs {
           }
           return fits;
         };
-    return forEachPartition(
+    Optional<QueuePosition> next =
+        forEachPartition(
             queue,
             from,
             (partition, first) ->
-                jobs.read(partition, matcher, reader -> search.search(reader, first, sink)))
-        .map(next -> new Summary(counts, search.unreadable(), next));
+                jobs.read(partition, matcher, reader -> search.search(reader, first, sink)));
+    return new Summary(counts, search.unreadable(), next);
   }
 
   /**
@@ -104,7 +103,7 @@ public final class MatchingJobs {
    *
    * @param isDryRun whether to only count the jobs
    */
-  public ServiceResult<JobChanges> change(
+  public JobChanges change(
       ServedQueue queue,
       Matching selector,
       JobAction action,
@@ -112,31 +111,37 @@ public final class MatchingJobs {
       boolean isDryRun) {
     var change = new Change(queue, selector, action, isDryRun);
     if (isDryRun) {
-      return forEachPartition(queue, from, change::applyIn).map(change::toResult);
+      return change.toResult(forEachPartition(queue, from, change::applyIn));
     }
     var audit = action.describe(queue.beginAudit(action.operation()));
     ServiceResult<JobChanges> result =
-        forEachPartition(queue, from, change::applyIn).map(change::toResult);
+        ServiceResult.of(() -> forEachPartition(queue, from, change::applyIn))
+            .map(change::toResult);
     if (action.operation() == OperationType.DEAD_LETTER_DISCARD) {
       QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", change.count);
     }
-    return audit.with("jobs", selector.describe()).with("count", change.count).end(result);
+    return audit
+        .with("jobs", selector.describe())
+        .with("count", change.count)
+        .call(() -> result.orThrow());
   }
 
   private interface PartitionStep {
     /** Returns the offset at which the request ends, or {@link QueueState#NEVER} to go on. */
-    ServiceResult<Long> run(QueuePartition partition, long firstOffset);
+    Long run(QueuePartition partition, long firstOffset);
   }
 
-  private static ServiceResult<Optional<QueuePosition>> forEachPartition(
+  private static Optional<QueuePosition> forEachPartition(
       ServedQueue queue, QueuePosition from, PartitionStep step) {
     for (QueuePartition partition : from.remainingPartitions(queue)) {
-      ServiceResult<Long> next = step.run(partition, from.firstOffsetIn(partition));
+      ServiceResult<Long> next =
+          ServiceResult.of(() -> step.run(partition, from.firstOffsetIn(partition)));
       if (!next.equals(ServiceResult.ok(QueueState.NEVER))) {
-        return next.map(offset -> Optional.of(QueuePosition.of(partition, offset)));
+        Long offset = next.orThrow();
+        return Optional.of(QueuePosition.of(partition, offset));
       }
     }
-    return ServiceResult.ok(Optional.empty());
+    return Optional.empty();
   }
 
   /** One request to change jobs. Confined to its thread. */
@@ -171,30 +176,33 @@ public final class MatchingJobs {
       return new JobChanges(count, changed, skipped, List.of(), search.unreadable(), next);
     }
 
-    ServiceResult<Long> applyIn(QueuePartition partition, long first) {
+    Long applyIn(QueuePartition partition, long first) {
       long skippedBefore = skipped;
       acks.clear();
       commands.clear();
       delays.clear();
       ServiceResult<Long> next =
-          find(partition, first)
-              .then(offset -> settle(partition).map(_ -> offset))
-              .then(offset -> changeEach(partition).map(failed -> Math.min(offset, failed)));
+          ServiceResult.of(() -> find(partition, first))
+              .then(offset -> ServiceResult.of(() -> settle(partition)).map(_ -> offset))
+              .then(
+                  offset ->
+                      ServiceResult.of(() -> changeEach(partition))
+                          .map(failed -> Math.min(offset, failed)));
       if (next instanceof ServiceResult.Rejected<Long>
           && count > 0
           && !isDryRun
           && !takesAllDeadLetters) {
         // An error would hide the count. If it persists, the next request gets it.
         skipped = skippedBefore;
-        return ServiceResult.ok(first);
+        return first;
       }
-      return next;
+      return next.orThrow();
     }
 
-    private ServiceResult<Long> find(QueuePartition partition, long first) {
+    private Long find(QueuePartition partition, long first) {
       if (takesAllDeadLetters && action instanceof JobAction.Settle(AckType type)) {
         acks.add(new Ack(type, 0, first, QueueState.NEVER));
-        return ServiceResult.ok(QueueState.NEVER);
+        return QueueState.NEVER;
       }
       return jobs.read(partition, matcher, reader -> search.search(reader, first, this::add));
     }
@@ -224,21 +232,21 @@ public final class MatchingJobs {
       match.job().flatMap(job -> Jobs.delayOf(job, action)).ifPresent(delays::add);
     }
 
-    private ServiceResult<Long> settle(QueuePartition partition) {
-      return acks.isEmpty()
-          ? ServiceResult.ok(count)
-          : partition.ack(List.copyOf(acks)).map(result -> count += result.settledEvents());
+    private Long settle(QueuePartition partition) {
+      if (acks.isEmpty()) {
+        return count;
+      }
+      QueueResult.AckAndTakeResult result = partition.ack(List.copyOf(acks));
+      return count += result.settledEvents();
     }
 
     /** Returns the offset of the first job that failed, or {@link QueueState#NEVER}. */
-    private ServiceResult<Long> changeEach(QueuePartition partition) {
-      return partition
-          .validate(delays)
-          .then(_ -> record(partition, partition.changeJobs(commands)));
+    private Long changeEach(QueuePartition partition) {
+      partition.validate(delays);
+      return record(partition, partition.changeJobs(commands));
     }
 
-    private ServiceResult<Long> record(
-        QueuePartition partition, List<ServiceResult<ChangeJobResult>> results) {
+    private Long record(QueuePartition partition, List<ServiceResult<ChangeJobResult>> results) {
       long failedOffset = QueueState.NEVER;
       ServiceError failure = null;
       for (int i = 0; i < results.size(); i++) {
@@ -255,9 +263,10 @@ public final class MatchingJobs {
           }
         }
       }
-      return failure != null && count == 0
-          ? ServiceResult.rejected(failure)
-          : ServiceResult.ok(failedOffset);
+      if (failure != null && count == 0) {
+        throw failure.exception();
+      }
+      return failedOffset;
     }
   }
 }

@@ -34,7 +34,7 @@ public final class QueryBatch {
   }
 
   @SuppressWarnings("unchecked") // Results are cached under the query that determines their type.
-  <T> ServiceResult<T> query(QueuePartition partition, QueueQuery<T> query) {
+  <T> T query(QueuePartition partition, QueueQuery<T> query) {
     if (!partition.cluster().isMultiNode()
         || (query.isHint() && !partition.group().hasRemoteLeader())) {
       return partition.queryOrError(query);
@@ -42,14 +42,15 @@ public final class QueryBatch {
     Map<QueueKey, ServiceResult<?>> cached = results.computeIfAbsent(query, _ -> new HashMap<>());
     if (!cached.containsKey(partition.key())) {
       List<QueueKey> keys = keysQueriedWith(partition.key());
-      ServiceResult<List<Optional<T>>> response = partition.queryLeader(keys, query);
+      ServiceResult<List<Optional<T>>> response =
+          ServiceResult.of(() -> partition.queryLeader(keys, query));
       for (int i = 0; i < keys.size(); i++) {
         int index = i;
         cached.put(keys.get(index), response.map(values -> values.get(index)));
       }
     }
     var result = (ServiceResult<Optional<T>>) cached.get(partition.key());
-    return result.then(partition::orUnavailable);
+    return partition.orUnavailable(result.orThrow());
   }
 
   /** Discards the cached results, so that failed queries can be retried. */

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.state.metadata.Queue;
 import java.util.List;
@@ -22,16 +23,18 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
    * it, or could find out by creating a queue with its name.
    */
   boolean isHidden(Queue queue) {
-    return !mayKnowExistence(queue.name()) && checkVisible(queue).isPresent();
+    return !mayKnowExistence(queue.name())
+        && ServiceResult.errorOf(() -> checkVisible(queue)).isPresent();
   }
 
   /** Checks that the principal may be told that no queue has this name. */
-  Optional<ServiceError> checkMissing(String name) {
-    return mayKnowExistence(name)
-        ? Optional.empty()
-        : forbidden(
-            "queue %s does not exist, or permission for its topics is missing"
-                .formatted(ServiceError.abbreviate(name)));
+  void checkMissing(String name) {
+    if (!mayKnowExistence(name)) {
+      ServiceResult.throwIfPresent(
+          forbidden(
+              "queue %s does not exist, or permission for its topics is missing"
+                  .formatted(ServiceError.abbreviate(name))));
+    }
   }
 
   private boolean mayKnowExistence(String name) {
@@ -44,71 +47,87 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
    * Checks the context's action on an existing queue. Seeing or consuming it requires permission
    * for at least one of its topics.
    */
-  Optional<ServiceError> checkAccess(Queue queue) {
-    return context.action() == Action.MANAGE_QUEUE || context.action() == Action.MANAGE_WEBHOOK
-        ? checkManage(queue)
-        : checkVisible(queue);
+  void checkAccess(Queue queue) {
+    if (context.action() == Action.MANAGE_QUEUE || context.action() == Action.MANAGE_WEBHOOK) {
+      checkManage(queue);
+    } else {
+      checkVisible(queue);
+    }
   }
 
   /** Checks that the context's action is allowed on at least one topic of the queue. */
-  private Optional<ServiceError> checkVisible(Queue queue) {
+  private void checkVisible(Queue queue) {
     boolean isAllowed =
         queue.sources().isEmpty()
             ? context.allowsGroup(cluster, queue.name())
             : queue.sources().stream().anyMatch(source -> allowsTopic(queue, source.topic()));
-    return isAllowed
-        ? Optional.empty()
-        : forbidden(
-            "missing permission: %s a topic of queue %s"
-                .formatted(context.action().text(), queue.name()));
+    if (!isAllowed) {
+      ServiceResult.throwIfPresent(
+          forbidden(
+              "missing permission: %s a topic of queue %s"
+                  .formatted(context.action().text(), queue.name())));
+    }
   }
 
   /** Checks that a queue with this name may be created. Its topics are authorized separately. */
-  Optional<ServiceError> checkCreate(String name) {
+  void checkCreate(String name) {
     if (context.action() == Action.MANAGE_WEBHOOK) {
-      return checkManageWebhook(name, List.of());
+      checkManageWebhook(name, List.of());
+      return;
     }
-    return context.permissions().allowsNewQueue(cluster.name(), name)
-        ? Optional.empty()
-        : forbidden(
-            "creating queue %1$s requires the operator role, or a grant that names it, such as consume:TOPIC@%1$s"
-                .formatted(ServiceError.abbreviate(name)));
+    if (!context.permissions().allowsNewQueue(cluster.name(), name)) {
+      ServiceResult.throwIfPresent(
+          forbidden(
+              "creating queue %1$s requires the operator role, or a grant that names it, such as consume:TOPIC@%1$s"
+                  .formatted(ServiceError.abbreviate(name))));
+    }
   }
 
   /** Checks that a definition may be replaced; {@code before} is empty for a new queue. */
-  Optional<ServiceError> checkChange(Optional<Queue> before, Queue after) {
+  void checkChange(Optional<Queue> before, Queue after) {
     if (before.equals(Optional.of(after))) {
-      return Optional.empty();
+
+      return;
     }
     Optional<ServiceError> error =
-        before.isEmpty() ? checkCreate(after.name()) : checkManage(before.get());
+        before.isEmpty()
+            ? ServiceResult.errorOf(() -> checkCreate(after.name()))
+            : ServiceResult.errorOf(() -> checkManage(before.get()));
     boolean changesOwner = !before.map(Queue::owner).orElse(context.owner()).equals(after.owner());
     if (error.isEmpty() && changesOwner && !context.permissions().allows(Action.OPERATE)) {
-      return forbidden("changing the owner of a queue requires the operator role");
+      ServiceResult.throwIfPresent(
+          forbidden("changing the owner of a queue requires the operator role"));
+      return;
     }
-    return error.or(() -> checkManage(after));
+    ServiceResult.throwIfPresent(error);
+    checkManage(after);
   }
 
   /** Checks that a queue may be changed or deleted. */
-  Optional<ServiceError> checkManage(Queue queue) {
+  void checkManage(Queue queue) {
     if (context.permissions().allows(Action.OPERATE)) {
-      return Optional.empty();
+
+      return;
     }
     if (queue.webhook().isPresent()) {
-      return checkManageWebhook(queue.name(), queue.topics());
+      checkManageWebhook(queue.name(), queue.topics());
+      return;
     }
     if (!context.owner().equals(queue.owner())) {
-      return forbidden(
-          "changing queue %s or its topics requires the operator role or ownership"
-              .formatted(queue.name()));
+      ServiceResult.throwIfPresent(
+          forbidden(
+              "changing queue %s or its topics requires the operator role or ownership"
+                  .formatted(queue.name())));
+      return;
     }
-    return queue.topics().stream().allMatch(topic -> allowsTopic(queue, topic))
-        ? Optional.empty()
-        : forbidden("missing permission: consume all topics of queue " + queue.name());
+    if (!queue.topics().stream().allMatch(topic -> allowsTopic(queue, topic))) {
+      ServiceResult.throwIfPresent(
+          forbidden("missing permission: consume all topics of queue " + queue.name()));
+    }
   }
 
   /** A webhook is managed by all principals whose grants cover it, regardless of its owner. */
-  private Optional<ServiceError> checkManageWebhook(String name, List<String> topics) {
+  private void checkManageWebhook(String name, List<String> topics) {
     var consumer = new AuthorizationContext(context.permissions(), Action.CONSUME);
     boolean isAllowed =
         allowsWebhook(name, Optional.empty())
@@ -117,12 +136,13 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
                     topic ->
                         allowsWebhook(name, Optional.of(topic))
                             && consumer.allowsTopic(cluster.name(), topic));
-    return isAllowed
-        ? Optional.empty()
-        : forbidden(
-            ("managing webhook %1$s requires the operator role, or the grants webhook:TOPIC@%1$s"
-                    + " and consume:TOPIC for each of its topics")
-                .formatted(ServiceError.abbreviate(name)));
+    if (!isAllowed) {
+      ServiceResult.throwIfPresent(
+          forbidden(
+              ("managing webhook %1$s requires the operator role, or the grants webhook:TOPIC@%1$s"
+                      + " and consume:TOPIC for each of its topics")
+                  .formatted(ServiceError.abbreviate(name))));
+    }
   }
 
   private boolean allowsWebhook(String name, Optional<String> topic) {

@@ -97,21 +97,21 @@ public enum QueueHealth {
   }
 
   /** Like {@link #of}, but asks the leaders for the other inputs, if the counts need them. */
-  public static ServiceResult<QueueHealth> query(ServedQueue served, QueueCounts counts) {
+  public static QueueHealth query(ServedQueue served, QueueCounts counts) {
     boolean mayBeBlocked =
         served.queue().settings().orderedByPartition() && counts.unfinished() > 0;
     ServiceResult<Boolean> blocked =
         mayBeBlocked
-            ? served
-                .failures()
+            ? ServiceResult.of(() -> served.failures())
                 .map(all -> all.stream().anyMatch(each -> each.blocking().isPresent()))
             : ServiceResult.ok(false);
     boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;
-    return blocked.then(
-        isBlocked ->
-            dependsOnActivity
-                ? served.lastSeen().map(seen -> of(served, counts, Optional.of(seen), isBlocked))
-                : ServiceResult.ok(of(served, counts, Optional.empty(), isBlocked)));
+    Boolean isBlocked = blocked.orThrow();
+    if (dependsOnActivity) {
+      LastSeen seen = served.lastSeen();
+      return of(served, counts, Optional.of(seen), isBlocked);
+    }
+    return of(served, counts, Optional.empty(), isBlocked);
   }
 
   /** Returns whether this condition loses work, so that no other state may hide it. */

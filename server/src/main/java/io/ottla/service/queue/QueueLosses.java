@@ -81,11 +81,10 @@ public final class QueueLosses {
   }
 
   /** Returns the losses that {@link QueueConstraints#expiringOffsets} predicts. May block. */
-  public static ServiceResult<QueueLosses> ofRetention(
-      ServingCluster cluster, Topic topic, TopicConfig config) {
+  public static QueueLosses ofRetention(ServingCluster cluster, Topic topic, TopicConfig config) {
     String operation = "lowering the retention of topic " + topic.name();
-    return QueueConstraints.expiringOffsets(cluster, topic, config)
-        .map(offsets -> ofJobsBelow(cluster, operation, topic, offsets));
+    Map<Integer, Long> offsets = QueueConstraints.expiringOffsets(cluster, topic, config);
+    return ofJobsBelow(cluster, operation, topic, offsets);
   }
 
   /** Returns the losses if a queue's definition is replaced by one that may lack some topics. */
@@ -162,21 +161,25 @@ public final class QueueLosses {
    * @return {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable error if a
    *     partition is unavailable for longer than an election
    */
-  public ServiceResult<Done> check(boolean isForced) {
+  public void check(boolean isForced) {
     if (isForced || partitionsByEndOffset.isEmpty()) {
-      return ServiceResult.ok(Done.DONE);
+
+      return;
     }
-    return LeaderRetry.call(cluster, this::requireNoJobs).mapError(error -> error.inField("force"));
+    ServiceResult.ofVoid(() -> LeaderRetry.run(cluster, this::requireNoJobs))
+        .mapError(error -> error.inField("force"))
+        .orThrow();
   }
 
-  private ServiceResult<Done> requireNoJobs() {
+  private void requireNoJobs() {
     JobCount total = JobCount.NONE;
     SortedSet<String> queues = new TreeSet<>();
     for (Count count : countAll()) {
       if (count.jobs() instanceof ServiceResult.Rejected<?>(ServiceError error)
           && stillExists(count.partition())) {
-        return ServiceResult.rejected(
-            error.withContext("without \"force\", the unfinished jobs must be counted"));
+        throw error
+            .withContext("without \"force\", the unfinished jobs must be counted")
+            .exception();
       }
       JobCount jobs = count.jobs().toOptional().orElse(JobCount.NONE);
       if (jobs.total() > 0) {
@@ -184,9 +187,9 @@ public final class QueueLosses {
         queues.add(count.partition().queue().name());
       }
     }
-    return queues.isEmpty()
-        ? ServiceResult.ok(Done.DONE)
-        : ServiceResult.rejected(reject(total, queues));
+    if (!queues.isEmpty()) {
+      throw reject(total, queues).exception();
+    }
   }
 
   private boolean stillExists(QueuePartition partition) {
@@ -231,7 +234,9 @@ public final class QueueLosses {
         (endOffset, partitions) -> {
           var batch = new QueryBatch(partitions);
           var query = new QueueQuery.CountJobsBelow(endOffset);
-          partitions.forEach(each -> counts.add(new Count(each, batch.query(each, query))));
+          partitions.forEach(
+              each ->
+                  counts.add(new Count(each, ServiceResult.of(() -> batch.query(each, query)))));
         });
     return counts;
   }
@@ -239,15 +244,15 @@ public final class QueueLosses {
   /**
    * Like {@link #countBySource}, but fails with a retriable error if a partition is unavailable.
    */
-  public ServiceResult<Map<Long, Long>> countAllBySource() {
+  public Map<Long, Long> countAllBySource() {
     List<Count> counts = countAll();
     for (Count count : counts) {
       if (count.jobs() instanceof ServiceResult.Rejected<?>(ServiceError error)
           && stillExists(count.partition())) {
-        return ServiceResult.rejected(error);
+        throw error.exception();
       }
     }
-    return ServiceResult.ok(sumBySource(counts));
+    return sumBySource(counts);
   }
 
   /** Counts the jobs in the available partitions, by the id of each source that has any. */
@@ -285,10 +290,10 @@ public final class QueueLosses {
   }
 
   /** Deletes the cluster by calling {@code deletion}, and logs the jobs that its queues had. */
-  public ServiceResult<Done> logClusterDeletion(Supplier<ServiceResult<Done>> deletion) {
+  public void logClusterDeletion(Supplier<Done> deletion) {
     List<Queue> queues = List.copyOf(cluster.view().queues());
     Map<Long, Long> bySource = countBySource();
-    ServiceResult<Done> result = deletion.get();
+    ServiceResult<Done> result = ServiceResult.of(() -> deletion.get());
     if (result instanceof ServiceResult.Ok<Done>) {
       for (Queue queue : queues) {
         long jobs =
@@ -296,7 +301,7 @@ public final class QueueLosses {
         logDiscarded(cluster, queue, "cluster_deleted", jobs);
       }
     }
-    return result;
+    result.orThrow();
   }
 
   /** Logs that a request has given up jobs, unless their count is 0. */

@@ -68,7 +68,7 @@ public final class QueueReader {
    *
    * @param firstBatches the result of a read at the first leased offset, if the caller has one
    */
-  ServiceResult<List<QueueEvent>> readLeased(
+  List<QueueEvent> readLeased(
       QueuePartition partition,
       AckAndTake take,
       AckAndTakeResult taken,
@@ -81,7 +81,7 @@ public final class QueueReader {
     taken.delivered().forEach(range -> reader.read(partition, range));
     if (!reader.unreadAcks.isEmpty()) {
       // If this fails, the events are redelivered when the lease expires.
-      var _ = partition.ackAndTake(take.withdrawal(reader.unreadAcks));
+      var _ = ServiceResult.of(() -> partition.ackAndTake(take.withdrawal(reader.unreadAcks)));
     }
     traffic.add(partition.topic().id(), reader.events.size(), reader.collector.collectedBytes());
     return reader.toResult();
@@ -98,7 +98,7 @@ public final class QueueReader {
     if (partition.cluster().safeMode().isLocal()) {
       return Optional.empty();
     }
-    return HeldParts.call(() -> ServiceResult.ok(copyKey(partition, offset)))
+    return ServiceResult.of(() -> HeldParts.call(() -> copyKey(partition, offset)))
             instanceof ServiceResult.Ok<Optional<byte[]>>(Optional<byte[]> key)
         ? key
         : Optional.empty();
@@ -339,12 +339,13 @@ public final class QueueReader {
       return expedited.stream().anyMatch(range -> range.first() <= offset && offset < range.end());
     }
 
-    ServiceResult<List<QueueEvent>> toResult() {
+    List<QueueEvent> toResult() {
       collector.releaseUnusedMemory();
       ServiceError error = stopReason != null ? stopReason : bucketError;
-      return events.isEmpty() && error != null
-          ? ServiceResult.rejected(error)
-          : ServiceResult.ok(events);
+      if (events.isEmpty() && error != null) {
+        throw error.exception();
+      }
+      return events;
     }
   }
 }

@@ -4,7 +4,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.Topic;
 import java.time.Duration;
@@ -84,9 +84,10 @@ public final class ShareMembers {
    * Returns the queue, or an error if it has members or is a webhook queue. Kafka likewise requires
    * a group to be empty before it is reset or deleted.
    */
-  public ServiceResult<ServedQueue> requireNoMembers(ServedQueue queue) {
-    return membersOf(queue).isEmpty()
-        ? queue.requireNotWebhook()
-        : ServiceResult.rejected(ErrorCode.GROUP_ACTIVE, "the share group has active members");
+  public ServedQueue requireNoMembers(ServedQueue queue) {
+    if (!membersOf(queue).isEmpty()) {
+      throw new ServiceException(ErrorCode.GROUP_ACTIVE, "the share group has active members");
+    }
+    return queue.requireNotWebhook();
   }
 }

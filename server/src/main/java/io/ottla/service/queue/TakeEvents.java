@@ -243,8 +243,8 @@ public final class TakeEvents {
           List<Ack> acks = acksOf(partition);
           unwrapOrSaveError(
                   idle != null && ackPartitions.size() == 1 && mayDeferAcks(partition)
-                      ? partition.ackDeferred(acks, idle::hasSpareWorkers)
-                      : partition.ack(acks))
+                      ? ServiceResult.of(() -> partition.ackDeferred(acks, idle::hasSpareWorkers))
+                      : ServiceResult.of(() -> partition.ack(acks)))
               .ifPresent(result -> onAcknowledged(partition, result));
         }
       }
@@ -307,7 +307,7 @@ public final class TakeEvents {
       var holdsLease = queue.batchedQuery(query);
       if (queue.partitions().stream().map(holdsLease).anyMatch(Optional::isEmpty)) {
         // Wait for all partitions, since any of them may hold the lease.
-        var _ = queue.awaitReady();
+        var _ = ServiceResult.of(() -> queue.awaitReady());
         holdsLease = queue.batchedQuery(query);
       }
       for (QueuePartition partition : queue.partitions()) {
@@ -384,7 +384,7 @@ public final class TakeEvents {
               .orElseThrow();
       proposed
           .result()
-          .or(() -> unwrapOrSaveError(partition.ackAndTake(command)))
+          .or(() -> unwrapOrSaveError(ServiceResult.of(() -> partition.ackAndTake(command))))
           .ifPresent(taken -> read(partition, command, taken, proposed.firstBatches()));
     }
 
@@ -400,16 +400,16 @@ public final class TakeEvents {
       Optional<ServedQueue> current = queue.refresh();
       queue = current.orElse(queue);
       if (current.isEmpty()) {
-        unwrapOrSaveError(Queues.notFound(queue.queue().name()));
+        unwrapOrSaveError(ServiceResult.of(() -> Queues.notFound(queue.queue().name())));
       } else if (!waitingWorkers.isServed(queue) && !queue.isAnyPartitionReady()) {
-        unwrapOrSaveError(queue.awaitReady());
+        unwrapOrSaveError(ServiceResult.of(() -> queue.awaitReady()));
       }
       return error == null;
     }
 
     private void takeFromPartition(QueuePartition partition, List<Ack> acks, TakeMode mode) {
       AckAndTake command = request.newTake(partition.rules(), minOffsetsToLease, mode, acks);
-      unwrapOrSaveError(partition.ackAndTake(command))
+      unwrapOrSaveError(ServiceResult.of(() -> partition.ackAndTake(command)))
           .ifPresent(taken -> read(partition, command, taken, Optional.empty()));
     }
 
@@ -429,7 +429,9 @@ public final class TakeEvents {
       }
       ReadLimits limits = request.limitsUnder(partition.rules());
       events =
-          unwrapOrSaveError(reader.readLeased(partition, command, taken, firstBatches, limits))
+          unwrapOrSaveError(
+                  ServiceResult.of(
+                      () -> reader.readLeased(partition, command, taken, firstBatches, limits)))
               .orElse(events);
       if (error != null
           && error.code() == ErrorCode.BUCKET_UNAVAILABLE
@@ -449,8 +451,7 @@ public final class TakeEvents {
       ServedQueue others =
           ServedQueue.of(
               queue.cluster(), queue.queue(), other -> !other.key().equals(partition.key()));
-      if (others
-          .queryAll(new QueueQuery.HasSuspectInFlight())
+      if (ServiceResult.of(() -> others.queryAll(new QueueQuery.HasSuspectInFlight()))
           .toOptional()
           .filter(inFlight -> !inFlight.contains(true))
           .isPresent()) {
@@ -461,7 +462,7 @@ public final class TakeEvents {
       long offset = taken.delivered().getFirst().first();
       var defer = new Ack(AckType.DEFER, take.lease(), offset, offset + 1, delayMs, "");
       // If this fails, the event is redelivered when the lease expires.
-      var _ = partition.ackAndTake(take.withdrawal(List.of(defer)));
+      var _ = ServiceResult.of(() -> partition.ackAndTake(take.withdrawal(List.of(defer))));
       return false;
     }
 

@@ -56,58 +56,52 @@ public final class SearchEvents {
    * @return a page of matches, or an error if the topic, partition or cursor is invalid or a
    *     partition is unavailable
    */
-  public ServiceResult<SearchResult> search(SearchRequest request) {
-    return resolver
-        .topic(request.cluster(), request.topic(), request.expression())
-        .then(
-            found ->
-                request.isPlainTextKey()
-                    ? TextKeys.validate(found.cluster().view(), found.topic(), "key")
-                        .map(_ -> found)
-                    : ServiceResult.ok(found))
-        .then(
-            topicRef -> {
-              Optional<SearchCursor> cursor = request.cursor().flatMap(SearchCursor::decode);
-              Optional<ServiceError> error = validate(topicRef.topic(), request, cursor);
-              return error.isPresent()
-                  ? ServiceResult.rejected(error.get())
-                  : search(topicRef, request, cursor);
-            });
+  public SearchResult search(SearchRequest request) {
+    ReadableTopic found = resolver.topic(request.cluster(), request.topic(), request.expression());
+    ReadableTopic topicRef =
+        request.isPlainTextKey()
+            ? ServiceResult.ofVoid(
+                    () -> TextKeys.validate(found.cluster().view(), found.topic(), "key"))
+                .map(_ -> found)
+                .orThrow()
+            : found;
+    Optional<SearchCursor> cursor = request.cursor().flatMap(SearchCursor::decode);
+    Optional<ServiceError> error =
+        ServiceResult.errorOf(() -> validate(topicRef.topic(), request, cursor));
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return search(topicRef, request, cursor);
   }
 
-  private static Optional<ServiceError> validate(
-      Topic topic, SearchRequest request, Optional<SearchCursor> cursor) {
+  private static void validate(Topic topic, SearchRequest request, Optional<SearchCursor> cursor) {
     if (request.partition().isPresent()) {
-      Optional<ServiceError> outOfRange =
-          ConsumerLookup.validatePartition(topic, request.partition().getAsInt());
-      if (outOfRange.isPresent()) {
-        return outOfRange;
-      }
+      ConsumerLookup.validatePartition(topic, request.partition().getAsInt());
     }
     if (request.cursor().isEmpty()) {
-      return Optional.empty();
+
+      return;
     }
     if (cursor.isEmpty()) {
-      return Optional.of(
-          ServiceError.invalid(
-              "cursor", "the cursor is invalid: use the cursor from a search response"));
+      throw ServiceError.invalid(
+              "cursor", "the cursor is invalid: use the cursor from a search response")
+          .exception();
     }
     if (!cursor.get().topicId().equals(topic.id())) {
-      return Optional.of(
-          ServiceError.of(
-                  ErrorCode.TOPIC_NOT_FOUND,
-                  ("the cursor belongs to another topic, or topic %s was recreated: start a new"
-                          + " search")
-                      .formatted(topic.name()))
-              .inField("cursor"));
+      throw ServiceError.of(
+              ErrorCode.TOPIC_NOT_FOUND,
+              ("the cursor belongs to another topic, or topic %s was recreated: start a new"
+                      + " search")
+                  .formatted(topic.name()))
+          .inField("cursor")
+          .exception();
     }
-    return cursor.get().filterHash() == request.filterHash()
-            && hasValidPartitionCount(cursor.get(), topic, request)
-        ? Optional.empty()
-        : Optional.of(
-            ServiceError.invalid(
-                "cursor",
-                "the cursor belongs to a search with different filters: start a new search"));
+    if (cursor.get().filterHash() != request.filterHash()
+        || !hasValidPartitionCount(cursor.get(), topic, request)) {
+      throw ServiceError.invalid(
+              "cursor", "the cursor belongs to a search with different filters: start a new search")
+          .exception();
+    }
   }
 
   private static boolean hasValidPartitionCount(
@@ -119,7 +113,7 @@ public final class SearchEvents {
         && partitions <= (request.partition().isPresent() ? 1 : topic.partitions());
   }
 
-  private ServiceResult<SearchResult> search(
+  private SearchResult search(
       ReadableTopic topicRef, SearchRequest request, Optional<SearchCursor> cursor) {
     Topic topic = topicRef.topic();
     int firstPartition = request.partition().orElse(0);
@@ -137,8 +131,7 @@ public final class SearchEvents {
       fromLeaders &= leader.isPresent();
       Optional<PartitionReader> reader = leader.or(group::mostRecentReader);
       if (reader.isEmpty()) {
-        return ServiceResult.rejected(
-            group.readBarrierError().orElseGet(() -> unavailableError(topicRef)));
+        throw group.readBarrierError().orElseGet(() -> unavailableError(topicRef)).exception();
       }
       partitions.add(new SearchChunk.PartitionSource(reader.get(), topic.id(), partition));
     }
@@ -151,17 +144,17 @@ public final class SearchEvents {
               : SearchPlan.create(partitions, request.filter(), scan, topicRef.cluster());
       return run(topicRef, request, plan, fromLeaders);
     } catch (LeaderCallException e) {
-      return ServiceResult.rejected(e.error());
+      throw e.error().exception();
     } catch (DecompressionBusyException e) {
-      return ServiceResult.rejected(RecordCollector.toError(e));
+      throw RecordCollector.toError(e).exception();
     } catch (BucketUnavailableException e) {
-      return ServiceResult.rejected(TieredTopics.toError(e));
+      throw TieredTopics.toError(e).exception();
     } catch (IOException e) {
-      return ServiceResult.rejected(unavailableError(topicRef));
+      throw unavailableError(topicRef).exception();
     }
   }
 
-  private ServiceResult<SearchResult> run(
+  private SearchResult run(
       ReadableTopic topicRef, SearchRequest request, SearchPlan plan, boolean fromLeaders)
       throws IOException {
     long budgetNanos = batchReader.scans().timeLimit().toNanos() / 100 * TIME_BUDGET_PERCENT;
@@ -179,27 +172,26 @@ public final class SearchEvents {
       }
     }
     if (collector.error().isPresent()) {
-      return ServiceResult.rejected(collector.error().get());
+      throw collector.error().get().exception();
     }
     Topic topic = topicRef.topic();
     if (!search.events().isEmpty()) {
       batchReader.traffic().add(topic.id(), search.events().size(), collector.collectedBytes());
     }
     long remaining = search.remainingOffsets();
-    return ServiceResult.ok(
-        new SearchResult(
-            topicRef.cluster().name(),
-            topic,
-            search.events(),
-            search.searchedOffsets(),
-            remaining,
-            remaining == 0
-                ? Optional.empty()
-                : Optional.of(
-                    new SearchCursor(topic.id(), request.filterHash(), plan.offsets()).encode()),
-            search.corruptRanges(),
-            fromLeaders,
-            plan.scan().summary().errors()));
+    return new SearchResult(
+        topicRef.cluster().name(),
+        topic,
+        search.events(),
+        search.searchedOffsets(),
+        remaining,
+        remaining == 0
+            ? Optional.empty()
+            : Optional.of(
+                new SearchCursor(topic.id(), request.filterHash(), plan.offsets()).encode()),
+        search.corruptRanges(),
+        fromLeaders,
+        plan.scan().summary().errors());
   }
 
   /**
@@ -208,8 +200,7 @@ public final class SearchEvents {
    */
   private ServiceError unavailableError(ReadableTopic topicRef) {
     Topic topic = topicRef.topic();
-    return resolver
-        .checkDeleted(topicRef.cluster(), topic)
+    return ServiceResult.errorOf(() -> resolver.checkDeleted(topicRef.cluster(), topic))
         .orElseGet(() -> CoordinatorErrors.noLeader("a partition of topic " + topic.name()));
   }
 }

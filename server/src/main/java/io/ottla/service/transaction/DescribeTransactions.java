@@ -48,19 +48,19 @@ public record DescribeTransactions(TopicResolver resolver) {
    *
    * @return the transactions, or the error if a data group has a leader that fails the call
    */
-  public ServiceResult<List<TransactionDescription>> list(ServingCluster cluster) {
+  public List<TransactionDescription> list(ServingCluster cluster) {
     List<TransactionReport> reports = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
-      switch (group.queryLeader(new ReportTransactions(false))) {
+      switch (ServiceResult.of(() -> group.queryLeader(new ReportTransactions(false)))) {
         case ServiceResult.Ok<TransactionReport>(var report) -> reports.add(report);
         case ServiceResult.Rejected<TransactionReport>(var error) -> {
           if (error.code() != ErrorCode.NO_LEADER) {
-            return ServiceResult.rejected(error);
+            throw error.exception();
           }
         }
       }
     }
-    return ServiceResult.ok(describe(cluster, reports));
+    return describe(cluster, reports);
   }
 
   /** Like {@link #list}, but omits every data group that fails. For details of other responses. */
@@ -68,7 +68,10 @@ public record DescribeTransactions(TopicResolver resolver) {
     List<TransactionReport> reports =
         cluster.dataGroups().stream()
             .flatMap(
-                group -> group.queryLeader(new ReportTransactions(false)).toOptional().stream())
+                group ->
+                    ServiceResult.of(() -> group.queryLeader(new ReportTransactions(false)))
+                        .toOptional()
+                        .stream())
             .toList();
     return describe(cluster, reports);
   }

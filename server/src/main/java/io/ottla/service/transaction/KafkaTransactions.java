@@ -2,14 +2,15 @@ package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
+import io.ottla.state.datagroup.DataGroupTransactions;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
@@ -43,47 +44,45 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
    * Assigns the transactional id to a producer with a new epoch (InitProducerId). Then blocks for
    * up to five seconds until the id's previous transaction has ended in all participant groups.
    */
-  public ServiceResult<TransactionOutcome> initProducer(
+  public TransactionOutcome initProducer(
       ServingCluster cluster, String transactionalId, InitProducer step) {
-    return authorizedCoordinator(cluster, transactionalId)
-        .then(coordinator -> initProducer(coordinator, transactionalId, step));
+    TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
+    return initProducer(coordinator, transactionalId, step);
   }
 
-  private static ServiceResult<TransactionOutcome> initProducer(
+  private static TransactionOutcome initProducer(
       TransactionCoordinator coordinator, String transactionalId, InitProducer step) {
-    ServiceResult<TransactionOutcome> result = coordinator.submitStep(transactionalId, step);
+    ServiceResult<TransactionOutcome> result =
+        ServiceResult.of(() -> coordinator.submitStep(transactionalId, step));
     if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome applied)) {
       var _ = awaitDelivery(coordinator, applied);
     }
-    return result;
+    return result.orThrow();
   }
 
   /** Adds data groups as participants of the producer's transaction. */
-  public ServiceResult<TransactionOutcome> addParticipants(
+  public TransactionOutcome addParticipants(
       ServingCluster cluster, String transactionalId, AddParticipants step) {
-    return authorizedCoordinator(cluster, transactionalId)
-        .then(coordinator -> coordinator.submitStep(transactionalId, step));
+    TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
+    return coordinator.submitStep(transactionalId, step);
   }
 
   /**
    * Commits or aborts the transaction (EndTxn). The result is {@code BUSY} if the participant
    * groups have not all applied the outcome within five seconds.
    */
-  public ServiceResult<TransactionOutcome> endTransaction(
+  public TransactionOutcome endTransaction(
       ServingCluster cluster, String transactionalId, EndTxn step) {
-    return authorizedCoordinator(cluster, transactionalId)
-        .then(coordinator -> endTransaction(coordinator, transactionalId, step));
+    TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
+    return endTransaction(coordinator, transactionalId, step);
   }
 
-  private static ServiceResult<TransactionOutcome> endTransaction(
+  private static TransactionOutcome endTransaction(
       TransactionCoordinator coordinator, String transactionalId, EndTxn step) {
-    return coordinator
-        .submitStep(transactionalId, step)
-        .map(
-            outcome ->
-                awaitDelivery(coordinator, outcome)
-                    ? outcome
-                    : new TransactionOutcome(TransactionResult.BUSY));
+    TransactionOutcome outcome = coordinator.submitStep(transactionalId, step);
+    return awaitDelivery(coordinator, outcome)
+        ? outcome
+        : new TransactionOutcome(TransactionResult.BUSY);
   }
 
   /**
@@ -116,25 +115,23 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
    *
    * @param mayBegin whether a write implicitly begins a transaction (KIP-890)
    */
-  public ServiceResult<WritePermit> acquireWritePermit(
+  public WritePermit acquireWritePermit(
       ServingCluster cluster,
       String transactionalId,
       ProducerKey producer,
       int group,
       boolean mayBegin) {
-    return authorizedCoordinator(cluster, transactionalId)
-        .then(
-            coordinator ->
-                addParticipantIfNeeded(
-                    cluster, coordinator, transactionalId, producer, group, mayBegin))
-        .then(permit -> confirmIfNeeded(cluster, transactionalId, producer, group, permit));
+    TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
+    WritePermit permit =
+        addParticipantIfNeeded(cluster, coordinator, transactionalId, producer, group, mayBegin);
+    return confirmIfNeeded(cluster, transactionalId, producer, group, permit);
   }
 
   /**
    * Has the coordinator confirm the transaction to a participant that may have evicted its fence.
    * Until the confirmation arrives, the participant rejects the write with a retriable error.
    */
-  private ServiceResult<WritePermit> confirmIfNeeded(
+  private WritePermit confirmIfNeeded(
       ServingCluster cluster,
       String transactionalId,
       ProducerKey producer,
@@ -150,16 +147,18 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
                 .filter(open -> open.needsConfirmation(producer.producerId(), number))
                 .isPresent();
     if (!isNeeded) {
-      return ServiceResult.ok(permit);
+      return permit;
     }
     TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
     ServiceResult<TransactionOutcome> result =
-        coordinator.submit(new RequestConfirmation(transactionalId, number, group));
+        ServiceResult.of(
+            () -> coordinator.submit(new RequestConfirmation(transactionalId, number, group)));
     coordinator.deliverOutbox(Set.of(group), System.nanoTime() + DELIVERY_TIMEOUT.toNanos());
-    return result.map(outcome -> new WritePermit(outcome.result(), number));
+    TransactionOutcome outcome = result.orThrow();
+    return new WritePermit(outcome.result(), number);
   }
 
-  private ServiceResult<WritePermit> addParticipantIfNeeded(
+  private WritePermit addParticipantIfNeeded(
       ServingCluster cluster,
       TransactionCoordinator coordinator,
       String transactionalId,
@@ -177,19 +176,19 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
     if (open.isPresent()
         && open.get().producer().equals(producer)
         && verified.contains(cluster.id(), producer.producerId(), transactionalId)) {
-      return ServiceResult.ok(
-          new WritePermit(TransactionResult.DONE, open.get().transactionNumber()));
+      return new WritePermit(TransactionResult.DONE, open.get().transactionNumber());
     }
     ServiceResult<WritePermit> result =
-        requestPermit(coordinator, transactionalId, producer, group, mayBegin);
+        ServiceResult.of(
+            () -> requestPermit(coordinator, transactionalId, producer, group, mayBegin));
     if (result instanceof ServiceResult.Ok<WritePermit>(WritePermit permit)
         && permit.result() == TransactionResult.DONE) {
       verified.add(cluster.id(), producer.producerId(), transactionalId);
     }
-    return result;
+    return result.orThrow();
   }
 
-  private ServiceResult<WritePermit> requestPermit(
+  private WritePermit requestPermit(
       TransactionCoordinator coordinator,
       String transactionalId,
       ProducerKey producer,
@@ -197,55 +196,50 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
       boolean mayBegin) {
     Optional<TransactionalId> id = coordinator.find(transactionalId);
     if (id.isPresent() && id.get().allowsWrite(producer, group)) {
-      return ServiceResult.ok(
-          new WritePermit(TransactionResult.DONE, id.get().transactionNumber()));
+      return new WritePermit(TransactionResult.DONE, id.get().transactionNumber());
     }
-    return coordinator
-        .submitStep(
-            transactionalId, new AddParticipants(producer, new TreeSet<>(Set.of(group)), mayBegin))
-        .map(
-            outcome ->
-                new WritePermit(
-                    outcome.result(),
-                    outcome.id().map(TransactionalId::transactionNumber).orElse(0L)));
+    TransactionOutcome outcome =
+        coordinator.submitStep(
+            transactionalId, new AddParticipants(producer, new TreeSet<>(Set.of(group)), mayBegin));
+    return new WritePermit(
+        outcome.result(), outcome.id().map(TransactionalId::transactionNumber).orElse(0L));
   }
 
   /**
    * Aborts an open transaction at an operator's request and fences its producer. Fails with {@code
    * TRANSACTION_NOT_FOUND} if the id has no open transaction.
    */
-  public ServiceResult<Done> abort(ServingCluster cluster, String transactionalId) {
+  public void abort(ServingCluster cluster, String transactionalId) {
     var audit =
         AuditedOperation.begin(OperationType.TRANSACTION_ABORT, transactionalId).in(cluster.name());
     TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
-    return audit.end(
-        LeaderRetry.call(cluster, () -> forceAbort(coordinator, transactionalId))
-            .then(outcome -> awaitAbort(coordinator, transactionalId, outcome)));
+    audit.run(
+        () -> {
+          TransactionOutcome outcome =
+              LeaderRetry.call(cluster, () -> forceAbort(coordinator, transactionalId));
+          awaitAbort(coordinator, transactionalId, outcome);
+        });
   }
 
-  private static ServiceResult<TransactionOutcome> forceAbort(
+  private static TransactionOutcome forceAbort(
       TransactionCoordinator coordinator, String transactionalId) {
-    return coordinator
-        .state()
-        .map(state -> state.table().find(transactionalId))
-        .then(
-            id ->
-                id.isPresent()
-                    ? coordinator.submitStep(
-                        transactionalId, new ForceAbort(id.get().transactionNumber(), false))
-                    : ServiceResult.ok(new TransactionOutcome(TransactionResult.NOT_OPEN)));
+    DataGroupTransactions state = coordinator.state();
+    Optional<TransactionalId> id = state.table().find(transactionalId);
+    return id.isPresent()
+        ? coordinator.submitStep(
+            transactionalId, new ForceAbort(id.get().transactionNumber(), false))
+        : new TransactionOutcome(TransactionResult.NOT_OPEN);
   }
 
-  private static ServiceResult<Done> awaitAbort(
+  private static void awaitAbort(
       TransactionCoordinator coordinator, String transactionalId, TransactionOutcome outcome) {
     var _ = awaitDelivery(coordinator, outcome);
     if (outcome.result() != TransactionResult.DONE) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.TRANSACTION_NOT_FOUND,
           ServiceError.abbreviate(transactionalId)
               + " has no open transaction; DELETE /transactional-id deletes a finished id");
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   /**
@@ -256,24 +250,24 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
    * @param isPrefix whether to delete all ids that start with the name
    * @param minIdleMs how long an id must have been unused; 0 for any
    */
-  public ServiceResult<Done> deleteIds(
-      ServingCluster cluster, String name, boolean isPrefix, long minIdleMs) {
+  public void deleteIds(ServingCluster cluster, String name, boolean isPrefix, long minIdleMs) {
     var audit =
         AuditedOperation.begin(OperationType.TRANSACTIONAL_ID_DELETE, name)
             .in(cluster.name())
             .with("prefix", isPrefix)
             .with("idle_ms", minIdleMs);
-    return audit.end(deleteOnAllCoordinators(cluster, name, isPrefix, minIdleMs));
+    audit.run(() -> deleteOnAllCoordinators(cluster, name, isPrefix, minIdleMs));
   }
 
-  private ServiceResult<Done> deleteOnAllCoordinators(
+  private void deleteOnAllCoordinators(
       ServingCluster cluster, String name, boolean isPrefix, long minIdleMs) {
     long beforeMs = minIdleMs == 0 ? Long.MAX_VALUE : cluster.clock().millis() - minIdleMs;
     var command = new DeleteIds(name, isPrefix, beforeMs);
     Optional<ServiceError> failure = Optional.empty();
     boolean anyDeleted = false;
     for (TransactionCoordinator coordinator : coordinatorsOf(cluster, command)) {
-      switch (LeaderRetry.call(cluster, () -> coordinator.submit(command))) {
+      switch (ServiceResult.of(
+          () -> LeaderRetry.call(cluster, () -> coordinator.submit(command)))) {
         case ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome) ->
             anyDeleted |= outcome.result() == TransactionResult.DONE;
         case ServiceResult.Rejected<TransactionOutcome>(ServiceError error) ->
@@ -281,13 +275,13 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
       }
     }
     if (failure.isPresent()) {
-      return ServiceResult.rejected(failure.get());
+      throw failure.get().exception();
     }
-    return anyDeleted
-        ? ServiceResult.ok(Done.DONE)
-        : ServiceResult.rejected(
-            ErrorCode.TRANSACTION_NOT_FOUND,
-            "no finished transactional id matches; an open transaction must be aborted first");
+    if (!anyDeleted) {
+      throw new ServiceException(
+          ErrorCode.TRANSACTION_NOT_FOUND,
+          "no finished transactional id matches; an open transaction must be aborted first");
+    }
   }
 
   private List<TransactionCoordinator> coordinatorsOf(ServingCluster cluster, DeleteIds command) {
@@ -299,16 +293,16 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
         .toList();
   }
 
-  private ServiceResult<TransactionCoordinator> authorizedCoordinator(
+  private TransactionCoordinator authorizedCoordinator(
       ServingCluster cluster, String transactionalId) {
     if (!permissions.allowsTransactionalId(cluster.name(), transactionalId)) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.FORBIDDEN, "you do not have permission to use this transactional id");
     }
     if (!Names.isLabel(transactionalId)) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.INVALID_REQUEST, "a transactional id must have 1 to 249 printable characters");
     }
-    return ServiceResult.ok(coordinators.coordinatorFor(cluster, transactionalId));
+    return coordinators.coordinatorFor(cluster, transactionalId);
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.service.transaction;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.QueuePartition;
@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 record LeaseInput(QueuePartition partition, ByteBuffer ackEntry, String fingerprint, Owner owner)
     implements TransactionInput {
   /** Returns the input, or an error unless the leases are from one partition of the queue. */
-  static ServiceResult<LeaseInput> of(ServedQueue queue, List<Lease> leases, Owner owner) {
+  static LeaseInput of(ServedQueue queue, List<Lease> leases, Owner owner) {
     long partitionHash = leases.getFirst().partitionHash();
     QueuePartition partition =
         queue.partitions().stream()
@@ -38,12 +38,12 @@ record LeaseInput(QueuePartition partition, ByteBuffer ackEntry, String fingerpr
             .findAny()
             .orElse(null);
     if (leases.stream().anyMatch(lease -> lease.partitionHash() != partitionHash)) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
-              "accept", "accept must contain leases returned by a single take from this queue"));
+      throw ServiceError.invalid(
+              "accept", "accept must contain leases returned by a single take from this queue")
+          .exception();
     }
     if (partition == null) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.LEASE_LOST,
           "the lease is for another queue, or for a topic that was deleted or removed from this"
               + " queue: take the next events");
@@ -61,7 +61,7 @@ record LeaseInput(QueuePartition partition, ByteBuffer ackEntry, String fingerpr
         leases.stream()
             .map(lease -> partitionHash + "/" + lease.id() + lease.ranges())
             .collect(Collectors.joining());
-    return ServiceResult.ok(new LeaseInput(partition, ackEntry, fingerprint, owner));
+    return new LeaseInput(partition, ackEntry, fingerprint, owner);
   }
 
   @Override
@@ -81,7 +81,7 @@ record LeaseInput(QueuePartition partition, ByteBuffer ackEntry, String fingerpr
   }
 
   @Override
-  public ServiceResult<CoordinatorOutcome> propose(
+  public CoordinatorOutcome propose(
       TransactionCoordinator coordinator, CommitTransaction transaction) {
     var ackPart =
         new TransactionPart(

@@ -1,7 +1,6 @@
 package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import java.util.List;
@@ -42,7 +41,7 @@ record NoInput(ServingCluster cluster, Optional<String> coordinatorName)
   }
 
   @Override
-  public ServiceResult<CoordinatorOutcome> propose(
+  public CoordinatorOutcome propose(
       TransactionCoordinator coordinator, CommitTransaction transaction) {
     return TransactionInput.submit(coordinator, transaction);
   }

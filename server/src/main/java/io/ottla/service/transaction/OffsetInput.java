@@ -44,8 +44,7 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
    *
    * @throws IllegalArgumentException if the commit specifies neither a cursor nor explicit offsets
    */
-  static ServiceResult<OffsetInput> of(
-      CommitOffsets commit, CommitRequest.ByConsumer commitRequest) {
+  static OffsetInput of(CommitOffsets commit, CommitRequest.ByConsumer commitRequest) {
     String offsets =
         switch (commitRequest) {
           case CommitRequest.UpToCursor upTo -> upTo.cursor();
@@ -64,7 +63,8 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
           case CommitRequest.Position _ ->
               throw new IllegalArgumentException("a commit by position cannot be deduplicated");
         };
-    return commit.plan(commitRequest).map(plan -> new OffsetInput(plan, offsets));
+    PlannedCommit plan = commit.plan(commitRequest);
+    return new OffsetInput(plan, offsets);
   }
 
   @Override
@@ -93,7 +93,7 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
   }
 
   @Override
-  public ServiceResult<CoordinatorOutcome> propose(
+  public CoordinatorOutcome propose(
       TransactionCoordinator coordinator, CommitTransaction transaction) {
     long commitBytes =
         (long) plan.partitionCount() * MAX_OFFSET_RECORD_BYTES
@@ -103,31 +103,33 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
       return TransactionInput.tooLarge();
     }
     ServiceResult<GrantedValue<CoordinatorOutcome>> result =
-        coordinator
-            .state()
-            .then(state -> proposeToGroupCoordinator(coordinator, state, transaction));
+        ServiceResult.of(() -> coordinator.state())
+            .then(
+                state ->
+                    ServiceResult.of(
+                        () -> proposeToGroupCoordinator(coordinator, state, transaction)));
     if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
         && error.code() == ErrorCode.COORDINATOR_CHANGED) {
-      return ServiceResult.rejected(error.possiblyAppended());
+      throw error.possiblyAppended().exception();
     }
-    return result.map(GrantedValue::value);
+    return result.orThrow().value();
   }
 
-  private ServiceResult<GrantedValue<CoordinatorOutcome>> proposeToGroupCoordinator(
+  private GrantedValue<CoordinatorOutcome> proposeToGroupCoordinator(
       TransactionCoordinator coordinator,
       DataGroupTransactions state,
       CommitTransaction transaction) {
     if (usesAutoCommit(coordinator, plan.consumerRef())) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
+      throw ServiceError.invalid(
               "consumer_id",
               "this consumer auto-commits its offsets outside the transaction: create it with"
-                  + " auto_commit=false"));
+                  + " auto_commit=false")
+          .exception();
     }
     // Apply enforces the limit, but a rejection there would fail the other requests of the batch.
     Optional<LimitExceeded> exceeded = state.checkOutbox(transaction.parts());
     if (exceeded.isPresent()) {
-      return ServiceResult.rejected(cluster().reject(exceeded.get()).retrySoon());
+      throw cluster().reject(exceeded.get()).retrySoon().exception();
     }
     return plan.runtime()
         .decideWithTransaction(transaction, context -> decideCommit(state, transaction, context));

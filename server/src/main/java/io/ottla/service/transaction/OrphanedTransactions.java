@@ -66,7 +66,7 @@ record OrphanedTransactions(ServingCluster cluster) {
   }
 
   private static Optional<UnfinishedTransactions> query(DataGroup group) {
-    return group.queryLeader(new ListUnfinishedTransactions()).toOptional();
+    return ServiceResult.of(() -> group.queryLeader(new ListUnfinishedTransactions())).toOptional();
   }
 
   /** Makes two passes, because the parent of a split may forward a part that it has received. */
@@ -84,7 +84,7 @@ record OrphanedTransactions(ServingCluster cluster) {
    * an empty entry, so that no step that was observed earlier is still partially applied.
    */
   private static boolean awaitOutbox(DataGroup group) {
-    if (!(group.execute(List.of()) instanceof ServiceResult.Ok)) {
+    if (!(ServiceResult.ofVoid(() -> group.execute(List.of())) instanceof ServiceResult.Ok)) {
       return false;
     }
     long deadlineNanos = System.nanoTime() + DELIVERY_TIMEOUT.toNanos();

@@ -75,28 +75,28 @@ public record Outboxes(ServingCluster cluster, List<Integer> groups) {
    *
    * @return {@code NO_LEADER} if a group is unavailable
    */
-  public ServiceResult<Map<Integer, PartSequence>> lastParts() {
+  public Map<Integer, PartSequence> lastParts() {
     Map<Integer, PartSequence> parts = new HashMap<>();
     for (int group : groups) {
-      switch (reportOf(group)) {
+      switch (ServiceResult.of(() -> reportOf(group))) {
         case ServiceResult.Ok<TransactionReport>(var report) -> parts.put(group, report.lastPart());
         case ServiceResult.Rejected<TransactionReport>(var error) -> {
-          return ServiceResult.rejected(error);
+          throw error.exception();
         }
       }
     }
     parts.values().removeIf(PartSequence.NONE::equals);
-    return ServiceResult.ok(parts);
+    return parts;
   }
 
-  private ServiceResult<TransactionReport> reportOf(int group) {
+  private TransactionReport reportOf(int group) {
     return cluster
         .dataGroup(group)
         .queryLeader(new LeaderQuery.ReportTransactions(/* needsReadBarrier= */ true));
   }
 
   private boolean hasDelivered(int group, long upToMs) {
-    return reportOf(group)
+    return ServiceResult.of(() -> reportOf(group))
         .toOptional()
         .filter(report -> report.outboxBytes() == 0 || report.oldestEnqueuedAtMs() > upToMs)
         .isPresent();

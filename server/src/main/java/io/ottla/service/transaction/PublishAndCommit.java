@@ -12,6 +12,7 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.offset.CommitOffsets;
@@ -125,11 +126,14 @@ public final class PublishAndCommit {
    * they are readable or the request's timeout elapses.
    */
   public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
-    return resolver
-        .topic(request.cluster(), request.events().getFirst().topic())
+    return ServiceResult.of(
+            () -> resolver.topic(request.cluster(), request.events().getFirst().topic()))
         .then(
             topicRef ->
-                execute(request, new NoInput(topicRef.cluster(), request.coordinatorName())));
+                ServiceResult.of(
+                    () ->
+                        execute(
+                            request, new NoInput(topicRef.cluster(), request.coordinatorName()))));
   }
 
   /**
@@ -140,8 +144,8 @@ public final class PublishAndCommit {
    */
   public ServiceResult<CommittedTransaction> accept(
       TransactionRequest request, ServedQueue queue, List<Lease> leases) {
-    return LeaseInput.of(queue, leases, resolver.authorization().owner())
-        .then(input -> execute(request, input));
+    return ServiceResult.of(() -> LeaseInput.of(queue, leases, resolver.authorization().owner()))
+        .then(input -> ServiceResult.of(() -> execute(request, input)));
   }
 
   /**
@@ -152,25 +156,24 @@ public final class PublishAndCommit {
    */
   public ServiceResult<CommittedTransaction> commit(
       TransactionRequest request, CommitRequest.ByConsumer commitRequest) {
-    return OffsetInput.of(commit, commitRequest).then(input -> execute(request, input));
+    return ServiceResult.of(() -> OffsetInput.of(commit, commitRequest))
+        .then(input -> ServiceResult.of(() -> execute(request, input)));
   }
 
-  private ServiceResult<CommittedTransaction> execute(
-      TransactionRequest request, TransactionInput input) {
+  private CommittedTransaction execute(TransactionRequest request, TransactionInput input) {
     ServingCluster cluster = input.cluster();
     long startNanos = System.nanoTime();
     if (request.cluster().filter(name -> !name.equals(cluster.name())).isPresent()) {
-      return ServiceResult.rejected(
-          ServiceError.invalid("cluster", "the consumer belongs to cluster " + cluster.name()));
+      throw ServiceError.invalid("cluster", "the consumer belongs to cluster " + cluster.name())
+          .exception();
     }
-    return produce
-        .prepareTransaction(
-            cluster, request.events(), request.producer(), request.idempotencyKey(), memory)
-        .map(
-            events ->
-                new PreparedTransaction(
-                    cluster, resolver.authorization().owner(), request, input, events, startNanos))
-        .then(prepared -> LeaderRetry.call(cluster, () -> attempt(prepared)));
+    TransactionEvents events =
+        produce.prepareTransaction(
+            cluster, request.events(), request.producer(), request.idempotencyKey(), memory);
+    PreparedTransaction prepared =
+        new PreparedTransaction(
+            cluster, resolver.authorization().owner(), request, input, events, startNanos);
+    return LeaderRetry.call(cluster, () -> attempt(prepared));
   }
 
   /** The inputs that stay the same when a transaction is retried after a leader change. */
@@ -248,23 +251,21 @@ public final class PublishAndCommit {
    * Makes one attempt to commit the transaction. The events are assigned to data groups anew each
    * time, because a split may move partitions.
    */
-  private ServiceResult<CommittedTransaction> attempt(PreparedTransaction prepared) {
+  private CommittedTransaction attempt(PreparedTransaction prepared) {
     ServiceResult<CommittedTransaction> result =
-        prepared
-            .events()
-            .buildParts(resolver.authorization().owner())
-            .then(parts -> commitParts(prepared, parts));
-    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
-        ? findEarlierCommit(prepared, error)
-        : result;
+        ServiceResult.of(() -> prepared.events().buildParts(resolver.authorization().owner()))
+            .then(parts -> ServiceResult.of(() -> commitParts(prepared, parts)));
+    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+      return findEarlierCommit(prepared, error);
+    }
+    return result.orThrow();
   }
 
   /**
    * Replaces an error by the outcome of an earlier request, if the coordinator has recorded one. A
    * retry is thus recognized even while new transactions are rejected, as on a full disk.
    */
-  private ServiceResult<CommittedTransaction> findEarlierCommit(
-      PreparedTransaction prepared, ServiceError error) {
+  private CommittedTransaction findEarlierCommit(PreparedTransaction prepared, ServiceError error) {
     boolean isStaleCursor = error.code() == ErrorCode.STALE_CURSOR;
     boolean mayBeReplay = !isStaleCursor && !prepared.input().isUnique();
     boolean needsLookup =
@@ -272,45 +273,51 @@ public final class PublishAndCommit {
             || prepared.request().coordinatorName().isPresent()
             || (error.code() == ErrorCode.DISK_FULL && prepared.receipt().isPresent());
     if (error.mayHaveAppended() || !needsLookup) {
-      return ServiceResult.rejected(error);
+      throw error.exception();
     }
     TransactionCoordinator coordinator =
         prepared.input().selectCoordinator(coordinators, List.of());
-    ServiceResult<DataGroupTransactions> leader = coordinator.state();
+    ServiceResult<DataGroupTransactions> leader = ServiceResult.of(() -> coordinator.state());
     if (leader instanceof ServiceResult.Rejected<?>(ServiceError noLeader)
         && !noLeader.requiresForwarding()) {
       // An earlier attempt may have made the cursor stale, so the next leader has to decide.
-      return ServiceResult.rejected(isStaleCursor ? noLeader : error);
+      throw (isStaleCursor ? noLeader : error).exception();
     }
-    return leader.then(
-        state -> {
-          CommitTransaction retry = prepared.toCommand(List.of());
-          TransactionResult byReceipt =
-              prepared
-                  .receipt()
-                  .map(receipt -> state.receipts().check(receipt, retry.topics()))
-                  .orElse(DONE);
-          boolean hasReceipt = byReceipt == DUPLICATE || byReceipt == EVENTS_LOST;
-          TransactionResult result =
-              hasReceipt && !mayBeReplay ? byReceipt : state.checkCommit(retry, 0);
-          if (result == DUPLICATE || result == EVENTS_LOST) {
-            return toServiceResult(new CoordinatorOutcome(result, Optional.empty()))
-                .map(outcome -> awaitDelivery(prepared, coordinator, List.of(), outcome));
-          }
-          return ServiceResult.rejected(hasReceipt ? error.possiblyAppended() : error);
-        });
+    DataGroupTransactions state = leader.orThrow();
+    CommitTransaction retry = prepared.toCommand(List.of());
+    TransactionResult byReceipt =
+        prepared
+            .receipt()
+            .map(receipt -> state.receipts().check(receipt, retry.topics()))
+            .orElse(DONE);
+    boolean hasReceipt = byReceipt == DUPLICATE || byReceipt == EVENTS_LOST;
+    TransactionResult result = hasReceipt && !mayBeReplay ? byReceipt : state.checkCommit(retry, 0);
+    if (result == DUPLICATE || result == EVENTS_LOST) {
+      CoordinatorOutcome outcome =
+          toServiceResult(new CoordinatorOutcome(result, Optional.empty()));
+      return awaitDelivery(prepared, coordinator, List.of(), outcome);
+    }
+    throw (hasReceipt ? error.possiblyAppended() : error).exception();
   }
 
-  private ServiceResult<CommittedTransaction> commitParts(
+  private CommittedTransaction commitParts(
       PreparedTransaction prepared, List<TransactionPart> parts) {
     TransactionCoordinator coordinator = prepared.input().selectCoordinator(coordinators, parts);
     CommitTransaction transaction = prepared.toCommand(parts);
-    return coordinator
-        .state()
-        .then(state -> checkAdmission(prepared.cluster(), coordinator, state, transaction))
-        .then(admitted -> prepared.input().propose(coordinator, admitted))
-        .then(PublishAndCommit::toServiceResult)
-        .map(outcome -> awaitDelivery(prepared, coordinator, parts, outcome));
+    CoordinatorOutcome outcome =
+        toServiceResult(
+            ServiceResult.of(() -> coordinator.state())
+                .then(
+                    state ->
+                        ServiceResult.of(
+                            () ->
+                                checkAdmission(
+                                    prepared.cluster(), coordinator, state, transaction)))
+                .then(
+                    admitted ->
+                        ServiceResult.of(() -> prepared.input().propose(coordinator, admitted)))
+                .orThrow());
+    return awaitDelivery(prepared, coordinator, parts, outcome);
   }
 
   private CommittedTransaction awaitDelivery(
@@ -346,7 +353,8 @@ public final class PublishAndCommit {
   /** Returns the data groups that the original of a duplicate may still have to reach. */
   private static Set<Integer> participantsOfOriginal(
       PreparedTransaction prepared, TransactionCoordinator coordinator) {
-    if (!(coordinator.state() instanceof ServiceResult.Ok<DataGroupTransactions>(var state))) {
+    if (!(ServiceResult.of(() -> coordinator.state())
+        instanceof ServiceResult.Ok<DataGroupTransactions>(var state))) {
       return prepared.cluster().dataGroups().stream()
           .map(DataGroup::number)
           .collect(Collectors.toSet());
@@ -369,67 +377,71 @@ public final class PublishAndCommit {
   private static OptionalLong keyWindowMs(
       PreparedTransaction prepared, TransactionCoordinator coordinator) {
     if (prepared.request().idempotencyKey().isPresent()
-        && coordinator.state() instanceof ServiceResult.Ok<DataGroupTransactions>(var state)) {
+        && ServiceResult.of(() -> coordinator.state())
+            instanceof ServiceResult.Ok<DataGroupTransactions>(var state)) {
       return OptionalLong.of(
           state.receipts().keyWindowMs(prepared.owner(), prepared.cluster().clock().millis()));
     }
     return OptionalLong.empty();
   }
 
-  private static ServiceResult<CommitTransaction> checkAdmission(
+  private static CommitTransaction checkAdmission(
       ServingCluster cluster,
       TransactionCoordinator coordinator,
       DataGroupTransactions state,
       CommitTransaction transaction) {
     Optional<LimitExceeded> exceeded = state.checkAdmission(transaction, cluster.clock().millis());
     if (exceeded.isPresent()) {
-      return ServiceResult.rejected(cluster.reject(exceeded.get()));
+      throw cluster.reject(exceeded.get()).exception();
     }
     Optional<ServiceError> error = coordinator.group().diskFullReason().map(ServiceError::diskFull);
-    return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(transaction);
+    if (error.isPresent()) {
+      throw error.get().exception();
+    }
+    return transaction;
   }
 
-  private static ServiceResult<CoordinatorOutcome> toServiceResult(CoordinatorOutcome outcome) {
+  private static CoordinatorOutcome toServiceResult(CoordinatorOutcome outcome) {
     return switch (outcome.result()) {
-      case DONE, DUPLICATE, ALREADY_COMMITTED -> ServiceResult.ok(outcome);
+      case DONE, DUPLICATE, ALREADY_COMMITTED -> outcome;
       case BUSY ->
-          ServiceResult.rejected(
-              ServiceError.of(
-                      ErrorCode.NO_LEADER,
-                      "the transaction cannot be committed right now: a topic is being deleted, or"
-                          + " the queue's partition is being moved")
-                  .retrySoon());
+          throw ServiceError.of(
+                  ErrorCode.NO_LEADER,
+                  "the transaction cannot be committed right now: a topic is being deleted, or"
+                      + " the queue's partition is being moved")
+              .retrySoon()
+              .exception();
       case KEY_REUSED ->
-          ServiceResult.rejected(
+          throw new ServiceException(
               ErrorCode.ID_REUSED,
               "this Idempotency-Key was already used for a different transaction");
       case EVENTS_LOST ->
-          ServiceResult.rejected(
-              ServiceError.of(
-                      ErrorCode.EVENTS_LOST,
-                      "this transaction had committed, but a restore or recovery may have lost some"
-                          + " or all of its events: look for them in their topics, and publish the"
-                          + " missing ones in a new request, with a new key or sequence")
-                  .possiblyAppended());
+          throw ServiceError.of(
+                  ErrorCode.EVENTS_LOST,
+                  "this transaction had committed, but a restore or recovery may have lost some"
+                      + " or all of its events: look for them in their topics, and publish the"
+                      + " missing ones in a new request, with a new key or sequence")
+              .possiblyAppended()
+              .exception();
       case STALE_CURSOR ->
-          ServiceResult.rejected(
+          throw new ServiceException(
               ErrorCode.STALE_CURSOR,
               "the input is empty, deleted, or at least partly committed: continue from the"
                   + " committed offsets with a new consumer, or lower them and then seek to replay"
                   + " events");
       case LEASE_LOST ->
-          ServiceResult.rejected(
+          throw new ServiceException(
               ErrorCode.LEASE_LOST, "the lease no longer holds all its events: take the next ones");
       case SEQUENCE_REUSED ->
-          ServiceResult.rejected(
+          throw new ServiceException(
               ErrorCode.SEQUENCE_REUSED,
               "this producer already used this sequence for a different transaction");
       case SEQUENCE_TOO_OLD ->
-          ServiceResult.rejected(
-              ServiceError.of(
-                      ErrorCode.SEQUENCE_TOO_OLD,
-                      "this sequence is too old, so its outcome is no longer known")
-                  .possiblyAppended());
+          throw ServiceError.of(
+                  ErrorCode.SEQUENCE_TOO_OLD,
+                  "this sequence is too old, so its outcome is no longer known")
+              .possiblyAppended()
+              .exception();
       case NEEDS_PRODUCER_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
           throw new IllegalStateException("unexpected result for an HTTP transaction: " + outcome);
     };

@@ -89,33 +89,35 @@ final class TransactionCoordinator {
    * Returns the local leader's transaction state. If there is no local leader, returns an error
    * that identifies the leader's node, if known. Blocks on the first call after a recovery.
    */
-  ServiceResult<DataGroupTransactions> state() {
+  DataGroupTransactions state() {
     return group
         .localLeader()
-        .map(leader -> recordRollbacks().map(_ -> leader.transactions()))
-        .orElseGet(this::noLeader);
+        .map(
+            leader -> ServiceResult.ofVoid(() -> recordRollbacks()).map(_ -> leader.transactions()))
+        .orElseGet(() -> ServiceResult.of(() -> noLeader()))
+        .orThrow();
   }
 
   /** Precedes each decision, so that none relies on what an unclean recovery has lost. */
-  private ServiceResult<Done> recordRollbacks() {
+  private void recordRollbacks() {
     List<Rollback> rollbacks = cluster.rollbacks();
     if (rollbacks.equals(recordedRollbacks)) {
-      return ServiceResult.ok(Done.DONE);
+
+      return;
     }
     ServiceResult<Done> result =
-        group.execute(List.of(OfTransaction.of(new RecordRollbacks(rollbacks))));
+        ServiceResult.ofVoid(
+            () -> group.execute(List.of(OfTransaction.of(new RecordRollbacks(rollbacks)))));
     if (result instanceof ServiceResult.Ok) {
       recordedRollbacks = rollbacks;
     }
-    return result.mapError(ServiceError::notAppended);
+    result.mapError(ServiceError::notAppended).orThrow();
   }
 
-  private <T> ServiceResult<T> noLeader() {
-    return ServiceResult.rejected(
-        CoordinatorErrors.withForwardingTarget(
-            CoordinatorErrors.noLeader("the transaction's data group"),
-            group,
-            OptionalLong.empty()));
+  private <T> T noLeader() {
+    throw CoordinatorErrors.withForwardingTarget(
+            CoordinatorErrors.noLeader("the transaction's data group"), group, OptionalLong.empty())
+        .exception();
   }
 
   Optional<TransactionalId> find(String transactionalId) {
@@ -125,51 +127,56 @@ final class TransactionCoordinator {
   }
 
   /** Submits a command to the group's leader, local or remote, and blocks for the result. */
-  ServiceResult<TransactionOutcome> submit(TransactionCommand command) {
+  TransactionOutcome submit(TransactionCommand command) {
     return switch (group.submit(command)) {
-      case TransactionOutcome outcome -> ServiceResult.ok(outcome);
+      case TransactionOutcome outcome -> outcome;
       case CommandResult.OverLimit(var exceeded) ->
-          ServiceResult.rejected(cluster.reject(exceeded).retrySoon());
+          throw cluster.reject(exceeded).retrySoon().exception();
       case CommandResult.NotAppended rejected
           when rejected.reason() == CommandResult.Reason.OVERLOADED ->
-          ServiceResult.rejected(
-              ServiceError.of(ErrorCode.OVERLOADED, rejected.detail()).retrySoon());
+          throw ServiceError.of(ErrorCode.OVERLOADED, rejected.detail()).retrySoon().exception();
       case CommandResult.NotAppended rejected ->
-          ServiceResult.rejected(
-              CoordinatorErrors.withForwardingTarget(
+          throw CoordinatorErrors.withForwardingTarget(
                   DataGroup.commandFailed(
                       ErrorCode.NO_LEADER, "the transaction's data group is unavailable", rejected),
                   group,
-                  OptionalLong.empty()));
+                  OptionalLong.empty())
+              .exception();
       case CommandResult failure ->
-          ServiceResult.rejected(
-              DataGroup.commandFailed(
-                      ErrorCode.NOT_COMMITTED, "the outcome of the transaction is unknown", failure)
-                  .possiblyAppended());
+          throw DataGroup.commandFailed(
+                  ErrorCode.NOT_COMMITTED, "the outcome of the transaction is unknown", failure)
+              .possiblyAppended()
+              .exception();
     };
   }
 
   /** Submits a transaction step. If it requires a new producer id, allocates one and resubmits. */
-  ServiceResult<TransactionOutcome> submitStep(String transactionalId, TransactionStep step) {
+  TransactionOutcome submitStep(String transactionalId, TransactionStep step) {
     boolean wasOpen = find(transactionalId).filter(TransactionalId::hasOpenTransaction).isPresent();
     ServiceResult<TransactionOutcome> result =
-        recordRollbacks()
-            .then(_ -> submit(new ApplyStep(transactionalId, step, OptionalLong.empty())));
+        ServiceResult.ofVoid(() -> recordRollbacks())
+            .then(
+                _ ->
+                    ServiceResult.of(
+                        () -> submit(new ApplyStep(transactionalId, step, OptionalLong.empty()))));
     if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome first)
         && first.result() == TransactionResult.NEEDS_PRODUCER_ID) {
       result =
-          producerIds
-              .allocate(cluster.name())
+          ServiceResult.of(() -> producerIds.allocate(cluster.name()))
               .then(
                   producerId ->
-                      submit(new ApplyStep(transactionalId, step, OptionalLong.of(producerId))));
+                      ServiceResult.of(
+                          () ->
+                              submit(
+                                  new ApplyStep(
+                                      transactionalId, step, OptionalLong.of(producerId)))));
     }
     if (wasOpen
         && result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)
         && outcome.result() == TransactionResult.DONE) {
       counts.recordKafkaOutcome(step);
     }
-    return result;
+    return result.orThrow();
   }
 
   /**
@@ -262,7 +269,9 @@ final class TransactionCoordinator {
   /** Aborts a transaction unless it has ended. If that fails, the next tick retries it. */
   void abortTimedOut(TransactionalId id) {
     try {
-      var result = submitStep(id.name(), new ForceAbort(id.transactionNumber(), true));
+      var result =
+          ServiceResult.of(
+              () -> submitStep(id.name(), new ForceAbort(id.transactionNumber(), true)));
       if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)
           && outcome.result() == TransactionResult.DONE) {
         LOG.info(

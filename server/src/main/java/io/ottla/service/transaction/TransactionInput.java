@@ -3,8 +3,9 @@ package io.ottla.service.transaction;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.offset.CommitResult;
+import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
@@ -44,22 +45,20 @@ sealed interface TransactionInput permits NoInput, LeaseInput, OffsetInput {
       TransactionCoordinators coordinators, List<TransactionPart> parts);
 
   /** Proposes the transaction together with this input, and blocks until it is decided. */
-  ServiceResult<CoordinatorOutcome> propose(
-      TransactionCoordinator coordinator, CommitTransaction transaction);
+  CoordinatorOutcome propose(TransactionCoordinator coordinator, CommitTransaction transaction);
 
   /** Submits a command that contains the whole transaction, and blocks until it is decided. */
-  static ServiceResult<CoordinatorOutcome> submit(
-      TransactionCoordinator coordinator, CommitTransaction command) {
-    return command.sizeBytes() > AccumulatorLimits.MAX_APPEND_BYTES
-        ? tooLarge()
-        : coordinator
-            .submit(command)
-            .map(outcome -> new CoordinatorOutcome(outcome.result(), Optional.empty()));
+  static CoordinatorOutcome submit(TransactionCoordinator coordinator, CommitTransaction command) {
+    if (command.sizeBytes() > AccumulatorLimits.MAX_APPEND_BYTES) {
+      return tooLarge();
+    }
+    CommandResult.TransactionOutcome outcome = coordinator.submit(command);
+    return new CoordinatorOutcome(outcome.result(), Optional.empty());
   }
 
   /** Returns the error for a transaction that does not fit into one Raft entry. */
-  static <T> ServiceResult<T> tooLarge() {
-    return ServiceResult.rejected(
+  static <T> T tooLarge() {
+    throw new ServiceException(
         ErrorCode.BATCH_TOO_LARGE,
         "a transaction must not exceed 3.5 MiB, including its compressed events and offset"
             + " commits");

@@ -13,7 +13,6 @@ import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
-import java.util.Optional;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
@@ -47,16 +46,16 @@ final class PrivateAuthorities {
 
   private PrivateAuthorities() {}
 
-  static Optional<ServiceError> validate(String pem) {
+  static void validate(String pem) {
     try {
       socketFactory(pem);
-      return Optional.empty();
+
     } catch (IOException e) {
-      return Optional.of(
-          ServiceError.invalid(
+      throw ServiceError.invalid(
               "ca_certificate",
               "ca_certificate must consist of PEM certificates, with at most %s characters"
-                  .formatted(MAX_PEM_CHARS)));
+                  .formatted(MAX_PEM_CHARS))
+          .exception();
     }
   }
 

@@ -3,6 +3,7 @@ package io.ottla.service.webhook;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.record.Header;
 import java.util.Arrays;
 import java.util.Collection;
@@ -46,36 +47,47 @@ final class RequestHeaders {
   private RequestHeaders() {}
 
   /** Checks the {@code headers} setting. An error does not quote a value. */
-  static Optional<ServiceError> validate(Map<String, String> headers) {
+  static void validate(Map<String, String> headers) {
     long chars = 0;
     for (Map.Entry<String, String> header : headers.entrySet()) {
       if (!VALUE.matcher(header.getValue()).matches()) {
-        return invalid("headers", "must have values of printable ASCII characters");
+        ServiceResult.throwIfPresent(
+            invalid("headers", "must have values of printable ASCII characters"));
+        return;
       }
       chars += header.getKey().length() + header.getValue().length();
     }
-    return chars > MAX_CONFIGURED_CHARS
-        ? invalid("headers", "must have at most " + MAX_CONFIGURED_CHARS + " characters in total")
-        : validateNames("headers", headers.keySet());
+    if (chars > MAX_CONFIGURED_CHARS) {
+      ServiceResult.throwIfPresent(
+          invalid("headers", "must have at most " + MAX_CONFIGURED_CHARS + " characters in total"));
+    } else {
+      validateNames("headers", headers.keySet());
+    }
   }
 
-  static Optional<ServiceError> validateNames(String field, Collection<String> names) {
+  static void validateNames(String field, Collection<String> names) {
     if (names.size() > MAX_CONFIGURED_HEADERS) {
-      return invalid(field, "must have at most " + MAX_CONFIGURED_HEADERS + " entries");
+      ServiceResult.throwIfPresent(
+          invalid(field, "must have at most " + MAX_CONFIGURED_HEADERS + " entries"));
+      return;
     }
     Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     for (String name : names) {
       if (!NAME.matcher(name).matches()) {
-        return invalid(field, "must have valid HTTP header names of at most 100 characters");
+        ServiceResult.throwIfPresent(
+            invalid(field, "must have valid HTTP header names of at most 100 characters"));
+        return;
       }
       if (RESERVED_NAME.matcher(name).matches()) {
-        return invalid(field, "must not contain the reserved header " + name);
+        ServiceResult.throwIfPresent(
+            invalid(field, "must not contain the reserved header " + name));
+        return;
       }
       if (!seen.add(name)) {
-        return invalid(field, "contains " + name + " twice");
+        ServiceResult.throwIfPresent(invalid(field, "contains " + name + " twice"));
+        return;
       }
     }
-    return Optional.empty();
   }
 
   private static Optional<ServiceError> invalid(String field, String rule) {

@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
 
 /** Generates, validates and rotates the secrets of Standard Webhooks 1.0.0. Stateless. */
 final class SigningSecrets {
@@ -27,14 +26,14 @@ final class SigningSecrets {
   }
 
   /** Returns an error, which does not quote the secret, unless it is well-formed. */
-  static Optional<ServiceError> validate(String secret) {
-    return isValid(secret)
-        ? Optional.empty()
-        : Optional.of(
-            ServiceError.invalid(
-                "secret",
-                "secret must be %s followed by %s to %s bytes in base64"
-                    .formatted(PREFIX, MIN_KEY_BYTES, MAX_KEY_BYTES)));
+  static void validate(String secret) {
+    if (!isValid(secret)) {
+      throw ServiceError.invalid(
+              "secret",
+              "secret must be %s followed by %s to %s bytes in base64"
+                  .formatted(PREFIX, MIN_KEY_BYTES, MAX_KEY_BYTES))
+          .exception();
+    }
   }
 
   private static boolean isValid(String secret) {

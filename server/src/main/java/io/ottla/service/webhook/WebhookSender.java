@@ -8,6 +8,7 @@ import io.ottla.cluster.dispatch.ProposedTake;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.FairPermits.Permit;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.Lease;
@@ -441,7 +442,8 @@ final class WebhookSender {
     UnaryOperator<Queue> update = queue -> queue.with(queue.settings().withPaused(true));
     boolean isPaused =
         localQueue()
-            .flatMap(queue -> webhooks.queues.alter(queue, update).toOptional())
+            .flatMap(
+                queue -> ServiceResult.of(() -> webhooks.queues.alter(queue, update)).toOptional())
             .isPresent();
     if (isPaused) {
       LOG.warn("webhook paused: name={} reason={}", name, attempt.detail());

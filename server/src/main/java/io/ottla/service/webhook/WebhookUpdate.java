@@ -40,17 +40,18 @@ public record WebhookUpdate(
    * Returns this update as a principal may make it. Unless that is an operator, choosing where or
    * how requests are sent restricts the webhook, and lifting the restriction is {@code FORBIDDEN}.
    */
-  public ServiceResult<WebhookUpdate> madeBy(Permissions permissions) {
+  public WebhookUpdate madeBy(Permissions permissions) {
     if (permissions.allows(Action.OPERATE) || !affectsRequests()) {
-      return ServiceResult.ok(this);
+      return this;
     }
     if (!restricted.orElse(true)) {
-      return ServiceResult.rejected(
-          ServiceError.of(ErrorCode.FORBIDDEN, "an unrestricted webhook requires the operator role")
-              .inField("restricted"));
+      throw ServiceError.of(
+              ErrorCode.FORBIDDEN, "an unrestricted webhook requires the operator role")
+          .inField("restricted")
+          .exception();
     }
-    return ServiceResult.ok(
-        new WebhookUpdate(url, secret, headers, forwardHeaders, caCertificate, Optional.of(true)));
+    return new WebhookUpdate(
+        url, secret, headers, forwardHeaders, caCertificate, Optional.of(true));
   }
 
   /** Returns whether any setting other than the secret is given. */
@@ -63,17 +64,20 @@ public record WebhookUpdate(
   }
 
   /** Checks the syntax of all settings except the URL. */
-  Optional<ServiceError> validateSyntax() {
-    return secret
-        .flatMap(SigningSecrets::validate)
-        .or(() -> headers.flatMap(RequestHeaders::validate))
-        .or(
-            () ->
-                forwardHeaders.flatMap(
-                    names -> RequestHeaders.validateNames("forward_headers", names)))
-        .or(
-            () ->
-                caCertificate.filter(pem -> !pem.isEmpty()).flatMap(PrivateAuthorities::validate));
+  void validateSyntax() {
+    ServiceResult.throwIfPresent(
+        secret.flatMap(arg0 -> ServiceResult.errorOf(() -> SigningSecrets.validate(arg0))));
+    ServiceResult.throwIfPresent(
+        headers.flatMap(arg1 -> ServiceResult.errorOf(() -> RequestHeaders.validate(arg1))));
+    ServiceResult.throwIfPresent(
+        forwardHeaders.flatMap(
+            names ->
+                ServiceResult.errorOf(
+                    () -> RequestHeaders.validateNames("forward_headers", names))));
+    ServiceResult.throwIfPresent(
+        caCertificate
+            .filter(pem -> !pem.isEmpty())
+            .flatMap(arg2 -> ServiceResult.errorOf(() -> PrivateAuthorities.validate(arg2))));
   }
 
   /**

@@ -2,7 +2,7 @@ package io.ottla.cluster.api;
 
 import io.ottla.cluster.dispatch.JobDispatcher;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;
@@ -39,15 +39,13 @@ public interface FakeDataGroup extends DataGroup {
   }
 
   @Override
-  default <T> ServiceResult<T> queryLeader(LeaderQuery<T> query) {
+  default <T> T queryLeader(LeaderQuery<T> query) {
     LeaderReplica replica =
         !query.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
     try {
-      return replica == null
-          ? DataGroup.noLeader(number())
-          : ServiceResult.ok(query.execute(replica));
+      return replica == null ? DataGroup.noLeader(number()) : query.execute(replica);
     } catch (IOException e) {
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the leader failed to read: " + e);
+      throw new ServiceException(ErrorCode.NOT_READY, "the leader failed to read: " + e);
     }
   }
 

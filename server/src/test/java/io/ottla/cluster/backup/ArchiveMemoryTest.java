@@ -166,15 +166,22 @@ class ArchiveMemoryTest {
       RestorePoint newest = commit(2, 2, archive.restorePoint(1).groups(), List.of());
 
       var missing =
-          SelectedBackup.use(
-              archive.store(), Optional.empty(), Optional.empty(), _ -> collect(newest));
+          ServiceResult.of(
+              () ->
+                  SelectedBackup.use(
+                      archive.store(), Optional.empty(), Optional.empty(), _ -> collect(newest)));
 
       assertThat(missing).isEqualTo(ServiceResult.ok(112_001));
     }
 
     private ServiceResult<Integer> countObjects() {
-      return SelectedBackup.use(
-          archive.store(), Optional.empty(), Optional.empty(), backup -> backup.objects().size());
+      return ServiceResult.of(
+          () ->
+              SelectedBackup.use(
+                  archive.store(),
+                  Optional.empty(),
+                  Optional.empty(),
+                  backup -> backup.objects().size()));
     }
 
     /** Returns the number of missing objects. Only restore points and snapshots exist here. */

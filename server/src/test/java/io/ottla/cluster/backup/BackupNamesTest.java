@@ -2,6 +2,7 @@ package io.ottla.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.FaultyStore;
@@ -18,18 +19,21 @@ class BackupNamesTest {
     FaultyStore store = new FaultyStore(new MemoryStore());
     store.inject(FaultyStore.Fault.UNAVAILABLE);
 
-    assertThat(BackupNames.checkNothingToRestore(new Bucket(store)).orElseThrow().detail())
+    assertThat(
+            ServiceResult.errorOf(() -> BackupNames.checkNothingToRestore(new Bucket(store)))
+                .orElseThrow()
+                .detail())
         .contains("may have a backup");
-    assertThat(BackupNames.checkUnused(store, "main")).isEmpty();
+    assertThat(ServiceResult.errorOf(() -> BackupNames.checkUnused(store, "main"))).isEmpty();
   }
 
   @Test
   void newDirectoryHasNothingToRestoreOnceItIsInitialized(@TempDir Path parent) throws IOException {
     Bucket bucket = Bucket.openConfigured(new BucketUrl.Directory(parent.resolve("new")));
-    assertThat(BackupNames.checkNothingToRestore(bucket)).isPresent();
+    assertThat(ServiceResult.errorOf(() -> BackupNames.checkNothingToRestore(bucket))).isPresent();
 
     bucket.initialize();
 
-    assertThat(BackupNames.checkNothingToRestore(bucket)).isEmpty();
+    assertThat(ServiceResult.errorOf(() -> BackupNames.checkNothingToRestore(bucket))).isEmpty();
   }
 }

@@ -7,7 +7,7 @@ import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
@@ -457,19 +457,19 @@ final class SimulatedCluster {
         Class<Q> type, RpcDispatcher.RpcHandler<Q, R> handler) {}
 
     @Override
-    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> ServiceResult<R> call(
+    public <R extends Record, Q extends Record & PeerQueries.NodeQuery<R>> R call(
         int node, Q query) {
       PeerQueries.NodeQuery<R> request = query;
       if (silencedNodes.contains(id)) {
-        return ServiceResult.rejected(ErrorCode.NODE_CALL_FAILED, "no response");
+        throw new ServiceException(ErrorCode.NODE_CALL_FAILED, "no response");
       }
       try {
         onRequest.accept(query);
         R response = ((BackupRequest<R>) request).execute(participant(node));
         onRequest.accept(query);
-        return ServiceResult.ok(response);
+        return response;
       } catch (IOException | InterruptedException e) {
-        return ServiceResult.rejected(ErrorCode.NODE_CALL_FAILED, e.toString());
+        throw new ServiceException(ErrorCode.NODE_CALL_FAILED, e.toString());
       }
     }
 

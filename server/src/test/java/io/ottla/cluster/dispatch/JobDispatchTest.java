@@ -1,7 +1,6 @@
 package io.ottla.cluster.dispatch;
 
 import static io.ottla.cluster.runtime.Interceptors.intercept;
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -103,7 +102,7 @@ class JobDispatchTest {
   void closeNodes() {
     cleanUp.forEach(Runnable::run);
     // Frees the memory of the leases.
-    queue.partitions().forEach(partition -> value(partition.reset(0)));
+    queue.partitions().forEach(partition -> partition.reset(0));
   }
 
   @ParameterizedTest
@@ -193,7 +192,7 @@ class JobDispatchTest {
     IntStream.range(0, 20_000).forEach(_ -> add(pool));
     await().until(() -> partition.query(new QueueQuery.DueEvents(1)).orElseThrow() == 0);
 
-    assertThat(value(queue.counts()).ready()).isPositive();
+    assertThat(queue.counts().ready()).isPositive();
     assertThat(partition.isAcceptanceUrgent()).isTrue();
   }
 
@@ -208,7 +207,7 @@ class JobDispatchTest {
     node.disconnected.complete(true);
     publish(0);
 
-    assertThat(value(queue.counts()).ready()).isOne();
+    assertThat(queue.counts().ready()).isOne();
   }
 
   @Test
@@ -311,7 +310,7 @@ class JobDispatchTest {
     WorkerPool pool = localPool();
     publish(0);
     long lease = awaitLease(add(pool)).result().orElseThrow().delivered().getFirst().lease();
-    value(queue.partitions().getFirst().ack(List.of(new Ack(AckType.ACCEPT, lease, 0, 1))));
+    queue.partitions().getFirst().ack(List.of(new Ack(AckType.ACCEPT, lease, 0, 1)));
     pool.close();
   }
 
@@ -331,11 +330,10 @@ class JobDispatchTest {
     var settings =
         new QueueSettings(QueueSettings.EARLIEST, 3_600_000, RetryPolicy.DEFAULT, order, false);
     queue =
-        value(
-            services
-                .queues(Permissions.ALL, Action.OPERATE)
-                .create(Optional.empty(), name, List.of(topic), settings, Optional.empty())
-                .then(ServedQueue::awaitReady));
+        services
+            .queues(Permissions.ALL, Action.OPERATE)
+            .create(Optional.empty(), name, List.of(topic), settings, Optional.empty())
+            .awaitReady();
   }
 
   private void publish(int number) {
@@ -348,13 +346,12 @@ class JobDispatchTest {
     for (int i = 0; i < count; i++) {
       batch.append(1, null, null, List.of());
     }
-    value(
-        partition
-            .group()
-            .execute(
-                List.of(
-                    new DataCommand.Append(
-                        partition.topic().id(), number, batch.build(), Optional.empty()))));
+    partition
+        .group()
+        .execute(
+            List.of(
+                new DataCommand.Append(
+                    partition.topic().id(), number, batch.build(), Optional.empty())));
   }
 
   private long proposals() {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.listener.PortAllocator.ClusterPorts;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -51,7 +52,9 @@ class PortAllocatorTest {
   @Test
   void rejectsPortsOfAnotherClusterAndNamesIt() {
     var error =
-        choice(DEFAULT_ADDRESS, List.of(), otherCluster(9200, 2)).validate(9199).orElseThrow();
+        ServiceResult.errorOf(
+                () -> choice(DEFAULT_ADDRESS, List.of(), otherCluster(9200, 2)).validate(9199))
+            .orElseThrow();
 
     assertThat(error.code()).isEqualTo(ErrorCode.PORT_IN_USE);
     assertThat(error.detail()).contains("9199 to 9201").contains("other");
@@ -63,19 +66,34 @@ class PortAllocatorTest {
       int port = Math.min(socket.getLocalPort(), KafkaPorts.MAX_PORT - 2);
       int boundPort = socket.getLocalPort();
 
-      assertThat(choice(DEFAULT_ADDRESS, List.of()).validate(port).orElseThrow().detail())
+      assertThat(
+              ServiceResult.errorOf(() -> choice(DEFAULT_ADDRESS, List.of()).validate(port))
+                  .orElseThrow()
+                  .detail())
           .contains("is in use");
       assertThat(
-              choice(DEFAULT_ADDRESS, List.of(port, port + 1, port + 2, boundPort)).validate(port))
+              ServiceResult.errorOf(
+                  () ->
+                      choice(DEFAULT_ADDRESS, List.of(port, port + 1, port + 2, boundPort))
+                          .validate(port)))
           .isEmpty();
     }
   }
 
   @Test
   void rejectsPortRangeAboveMaximum() {
-    assertThat(choice(DEFAULT_ADDRESS, List.of()).validate(65_534).orElseThrow().code())
+    assertThat(
+            ServiceResult.errorOf(() -> choice(DEFAULT_ADDRESS, List.of()).validate(65_534))
+                .orElseThrow()
+                .code())
         .isEqualTo(ErrorCode.INVALID_REQUEST);
-    assertThat(choice(DEFAULT_ADDRESS, List.of()).validate(KafkaPorts.ANY)).isEmpty();
-    assertThat(choice(DEFAULT_ADDRESS, List.of()).validate(KafkaPorts.NONE)).isEmpty();
+    assertThat(
+            ServiceResult.errorOf(
+                () -> choice(DEFAULT_ADDRESS, List.of()).validate(KafkaPorts.ANY)))
+        .isEmpty();
+    assertThat(
+            ServiceResult.errorOf(
+                () -> choice(DEFAULT_ADDRESS, List.of()).validate(KafkaPorts.NONE)))
+        .isEmpty();
   }
 }

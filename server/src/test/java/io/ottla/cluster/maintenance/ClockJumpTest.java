@@ -185,8 +185,8 @@ class ClockJumpTest {
 
   private void restoreAfterHalfAYear(Deployment deployment, Path directory) {
     var location = new BucketUrl.Directory(directory);
-    value(new CreateBackup(deployment, new Backups(deployment)).backUpTo("c1", location));
-    value(deployment.deleteCluster("c1"));
+    new CreateBackup(deployment, new Backups(deployment)).backUpTo("c1", location);
+    deployment.deleteCluster("c1");
     elapsedMs.addAndGet(YEAR_MS / 2);
     var selector =
         new BackupSelector(Optional.of(location), Optional.empty(), Optional.empty(), false);
@@ -207,7 +207,7 @@ class ClockJumpTest {
               "t",
               OptionalInt.of(1),
               config -> config.with(TopicSetting.MESSAGE_TIMESTAMP_AFTER_MAX_MS, "3600000"));
-      value(new Topics(deployment.deployment()).create(topicRequest));
+      new Topics(deployment.deployment()).create(topicRequest);
       Cluster cluster = deployment.deployment().onlineClusters().getFirst();
       Topic topic = cluster.view().topic("t").orElseThrow();
 
@@ -310,7 +310,7 @@ class ClockJumpTest {
   void producersExpireByElapsedTimeAndNotByClockJump() throws IOException {
     try (var deployment = open()) {
       createClusterAndTopic(deployment);
-      value(new RegisterProducer(deployment.deployment()).register(Optional.of("c1"), "p"));
+      new RegisterProducer(deployment.deployment()).register(Optional.of("c1"), "p");
       Cluster cluster = deployment.deployment().onlineClusters().getFirst();
 
       skewMs.set(YEAR_MS);

@@ -173,9 +173,9 @@ class ProducerStateEvictionTest {
     LeaderReplica leader = TestDeployment.awaitLeaderReplica(cluster.dataGroup(1));
     value(publishUnregistered(0));
 
-    value(expiry.expireOwnedBy(OTHER, Duration.ZERO));
+    expiry.expireOwnedBy(OTHER, Duration.ZERO);
     assertThat(leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).used()).isPositive();
-    value(expiry.expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO));
+    expiry.expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO);
 
     assertThat(leader.producerUsage(StateKind.HTTP_PRODUCER_STATE).used()).isZero();
   }
@@ -232,7 +232,8 @@ class ProducerStateEvictionTest {
   }
 
   private ServiceResult<Producer> register() {
-    return new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web");
+    return ServiceResult.of(
+        () -> new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web"));
   }
 
   private ServiceResult<ProduceResult> publishUnregistered(int producer) {

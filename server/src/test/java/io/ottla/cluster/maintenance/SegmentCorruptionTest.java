@@ -95,7 +95,7 @@ class SegmentCorruptionTest {
       byte[] intact = Files.readAllBytes(segmentFile(leader));
       flipBit(segmentFile(leader), 70);
 
-      value(new Clusters(deployment.deployment()).startBroker("c1", rebuilt));
+      new Clusters(deployment.deployment()).startBroker("c1", rebuilt);
       awaitReplica(deployment, rebuilt);
 
       assertThat(Files.readAllBytes(segmentFile(rebuilt))).isEqualTo(intact);
@@ -117,7 +117,7 @@ class SegmentCorruptionTest {
         flipBit(segmentFile(corrupted), 24);
       }
 
-      value(new Clusters(deployment.deployment()).startBroker("c1", rebuilt));
+      new Clusters(deployment.deployment()).startBroker("c1", rebuilt);
       awaitReplica(deployment, rebuilt);
 
       PartitionReader reader = reader(deployment, rebuilt).orElseThrow();
@@ -250,13 +250,13 @@ class SegmentCorruptionTest {
           new CheckCluster.CheckRequest(
               "c1", Optional.of("t"), Optional.empty(), Duration.ofHours(1));
 
-      ClusterCheck.PartitionCheck before = value(checker.check(request)).partitions().getFirst();
+      ClusterCheck.PartitionCheck before = checker.check(request).partitions().getFirst();
       forgeRecord(segmentFile(2));
-      ClusterCheck.PartitionCheck forged = value(checker.check(request)).partitions().getFirst();
+      ClusterCheck.PartitionCheck forged = checker.check(request).partitions().getFirst();
       for (int broker = 1; broker <= 3; broker++) {
         flipBit(segmentFile(broker), 70 + (int) Files.size(segmentFile(broker)) / 2);
       }
-      ClusterCheck.PartitionCheck corrupted = value(checker.check(request)).partitions().getFirst();
+      ClusterCheck.PartitionCheck corrupted = checker.check(request).partitions().getFirst();
 
       assertThat(before.equal()).isTrue();
       assertThat(before.brokers()).containsExactly(1, 2, 3);
@@ -297,7 +297,7 @@ class SegmentCorruptionTest {
       var request =
           new CheckCluster.CheckRequest(
               "c1", Optional.empty(), Optional.empty(), Duration.ofHours(1));
-      var cluster = value(deployment.deployment().resolveCluster(Optional.of("c1")));
+      var cluster = deployment.deployment().resolveCluster(Optional.of("c1"));
       var broker = cluster.dataGroup(1).replicas().getLast();
       var dueLater = List.of(new Delay(0, 1, System.currentTimeMillis() + 3_600_000));
 
@@ -308,8 +308,7 @@ class SegmentCorruptionTest {
           .schedules()
           .schedule(new UUID(1, 2), 0, 0, dueLater);
 
-      ClusterCheck check =
-          await().until(() -> value(checker.check(request)), ClusterCheck::complete);
+      ClusterCheck check = await().until(() -> checker.check(request), ClusterCheck::complete);
       assertThat(check.equal()).isFalse();
       assertThat(check.groups())
           .map(ClusterCheck.GroupCheck::differing)
@@ -324,7 +323,7 @@ class SegmentCorruptionTest {
       publish(deployment, 30);
       awaitReplica(deployment, 1);
       awaitReplica(deployment, 3);
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH));
+      new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH);
 
       ClusterCheck check = checkTopic(deployment);
 
@@ -355,11 +354,10 @@ class SegmentCorruptionTest {
   }
 
   private static ClusterCheck checkTopic(TestDeployment deployment) {
-    return value(
-        new CheckCluster(deployment.deployment())
-            .check(
-                new CheckCluster.CheckRequest(
-                    "c1", Optional.of("t"), Optional.empty(), Duration.ofHours(1))));
+    return new CheckCluster(deployment.deployment())
+        .check(
+            new CheckCluster.CheckRequest(
+                "c1", Optional.of("t"), Optional.empty(), Duration.ofHours(1)));
   }
 
   @Test
@@ -374,9 +372,8 @@ class SegmentCorruptionTest {
       Optional<CheckCursor> from = Optional.empty();
       do {
         ClusterCheck page =
-            value(
-                checker.check(
-                    new CheckCluster.CheckRequest("c1", Optional.empty(), from, Duration.ZERO)));
+            checker.check(
+                new CheckCluster.CheckRequest("c1", Optional.empty(), from, Duration.ZERO));
         assertThat(page.partitions()).hasSize(1);
         checkedPartitions.add(
             page.partitions().getFirst().topic() + page.partitions().getFirst().partition());
@@ -433,7 +430,7 @@ class SegmentCorruptionTest {
 
   /** Crashes a broker, deletes its data, and publishes one event while it is down. */
   private void loseReplica(TestDeployment deployment, int broker) throws IOException {
-    value(new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
+    new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH);
     Path directory = data.resolve("c1/broker-" + broker);
     for (String subdirectory : List.of("raft", "checkpoints", "topics")) {
       new SystemDisk().deleteTree(directory.resolve(subdirectory));

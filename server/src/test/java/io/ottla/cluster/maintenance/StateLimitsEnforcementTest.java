@@ -7,6 +7,7 @@ import static io.ottla.platform.memory.TestBudgets.withConsumers;
 import static io.ottla.platform.memory.TestBudgets.withPartitionReplicas;
 import static io.ottla.platform.memory.TestBudgets.withProducers;
 import static io.ottla.platform.memory.TestBudgets.withStateBytes;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -218,9 +219,8 @@ class StateLimitsEnforcementTest {
       assertThat(error.code().retriable()).isTrue();
       assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       value(publishWithoutSequence(deployment));
-      value(
-          cluster(deployment)
-              .submit(new MetadataCommand.UnregisterConsumer(first), HangTimeout.DURATION));
+      cluster(deployment)
+          .submit(new MetadataCommand.UnregisterConsumer(first), HangTimeout.DURATION);
       value(createConsumer(consumerService));
     }
   }
@@ -244,10 +244,10 @@ class StateLimitsEnforcementTest {
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_GROUPS);
       assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       Consumers heartbeatService = new Consumers(deployment.deployment(), coordinators);
-      consumerIds.forEach(id -> value(heartbeatService.heartbeat(id)));
+      consumerIds.forEach(id -> heartbeatService.heartbeat(id));
       Awaitility.await()
           .until(() -> cluster(deployment).view().consumers().size() == consumerIds.size());
-      consumerIds.forEach(id -> value(consumerService.delete(id)));
+      consumerIds.forEach(id -> consumerService.delete(id));
       value(createConsumer(consumerService));
     }
   }
@@ -257,9 +257,9 @@ class StateLimitsEnforcementTest {
     // Ten partitions with three replicas each: three of __consumer_offsets, one of t, and six more.
     try (var deployment = open(withPartitionReplicas(MEMORY, 3 * 10))) {
       Topics topics = new Topics(deployment.deployment());
-      value(topics.create(TestDeployment.topicRequest("large", 5)));
+      topics.create(TestDeployment.topicRequest("large", 5));
 
-      ServiceError error = error(topics.create(TestDeployment.topicRequest("more", 2)));
+      ServiceError error = errorOf(() -> topics.create(TestDeployment.topicRequest("more", 2)));
 
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
       assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
@@ -267,8 +267,8 @@ class StateLimitsEnforcementTest {
           .isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
       value(increasePartitions(deployment, 6));
       value(publishWithoutSequence(deployment));
-      value(new Topics(deployment.deployment()).delete(Optional.empty(), "large"));
-      value(topics.create(TestDeployment.topicRequest("more", 6)));
+      new Topics(deployment.deployment()).delete(Optional.empty(), "large");
+      topics.create(TestDeployment.topicRequest("more", 6));
     }
   }
 
@@ -280,10 +280,10 @@ class StateLimitsEnforcementTest {
       Cluster cluster = cluster(deployment);
       long limitBefore = usage(deployment).limit();
 
-      assertThat(error(clusters.create(TestDeployment.clusterRequest("c2", 3))).code())
+      assertThat(errorOf(() -> clusters.create(TestDeployment.clusterRequest("c2", 3))).code())
           .isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
-      value(new Topics(deployment.deployment()).delete(Optional.empty(), "large"));
-      value(clusters.create(TestDeployment.clusterRequest("c2", 3)));
+      new Topics(deployment.deployment()).delete(Optional.empty(), "large");
+      clusters.create(TestDeployment.clusterRequest("c2", 3));
 
       Awaitility.await().until(() -> usage(deployment).limit() < limitBefore / 2);
       assertThat(cluster.view().limits().of(StateKind.PARTITIONS)).isEqualTo(5);
@@ -298,22 +298,27 @@ class StateLimitsEnforcementTest {
 
   private static ServiceResult<TopicDescription> increasePartitions(
       TestDeployment deployment, int partitions) {
-    return new Topics(deployment.deployment())
-        .alter(TopicRequest.increasePartitions(Optional.empty(), "large", partitions));
+    return ServiceResult.of(
+        () ->
+            new Topics(deployment.deployment())
+                .alter(TopicRequest.increasePartitions(Optional.empty(), "large", partitions)));
   }
 
   private static ServiceResult<ConsumerMembership> createConsumer(Consumers consumerService) {
-    return consumerService.create(
-        new Consumers.NewConsumer(
-            Optional.empty(),
-            Optional.empty(),
-            new ConsumerSettings(
-                List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
-            MemberClient.UNKNOWN));
+    return ServiceResult.of(
+        () ->
+            consumerService.create(
+                new Consumers.NewConsumer(
+                    Optional.empty(),
+                    Optional.empty(),
+                    new ConsumerSettings(
+                        List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
+                    MemberClient.UNKNOWN)));
   }
 
   private static ServiceResult<Producer> register(TestDeployment deployment) {
-    return new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web-1");
+    return ServiceResult.of(
+        () -> new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web-1"));
   }
 
   private ServiceResult<ProduceResult> publish(

@@ -140,7 +140,7 @@ class SlowNodesTest {
         (_, _, _) -> {
           proxies.forEach(
               proxy -> proxy.delayResponses(Duration.ofSeconds(12), Duration.ofSeconds(12)));
-          return LATE_RESPONSE;
+          LATE_RESPONSE.orThrow();
         };
 
     assertThat(callPeer(unresponsive))
@@ -158,7 +158,8 @@ class SlowNodesTest {
         (_, _, _) ->
             new CompletableFuture<ServiceResult<Done>>()
                 .completeOnTimeout(LATE_RESPONSE, 5, TimeUnit.SECONDS)
-                .join();
+                .join()
+                .orThrow();
 
     assertThat(callPeer(slow)).isEqualTo(LATE_RESPONSE);
   }
@@ -170,10 +171,13 @@ class SlowNodesTest {
   private ServiceResult<Done> callPeer(BrokerControl control) {
     Nodes peer = nodes.getLast();
     peer.remoteBrokers().registerHandlers(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
-    return nodes
-        .getFirst()
-        .remoteBrokers()
-        .startOrStop(peer.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
+    return ServiceResult.ofVoid(
+        () ->
+            nodes
+                .getFirst()
+                .remoteBrokers()
+                .startOrStop(
+                    peer.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP));
   }
 
   @Test

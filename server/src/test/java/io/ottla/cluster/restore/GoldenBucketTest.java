@@ -1,7 +1,7 @@
 package io.ottla.cluster.restore;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
-import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -46,18 +46,15 @@ class GoldenBucketTest {
     MemoryStore store = read(level);
 
     ReplayEquality.verify(store, scratch);
-    value(
-        BackupVerifier.verify(
-            store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
+    BackupVerifier.verify(store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE);
   }
 
   @Test
   void stateThatExceedsTheMemoryIsRejected() throws IOException {
     var directory = new ScratchDirectory(new SystemDisk(), DiskReserve.automatic(), scratch);
     SelectedBackup backup =
-        value(
-            SelectedBackup.use(
-                read(FeatureLevel.V1_0), Optional.empty(), Optional.empty(), selected -> selected));
+        SelectedBackup.use(
+            read(FeatureLevel.V1_0), Optional.empty(), Optional.empty(), selected -> selected);
     long neededBytes;
     try (var replay =
         new Replay(
@@ -82,9 +79,10 @@ class GoldenBucketTest {
     Map<String, ByteBuffer> before = contentsOf(store);
 
     ServiceError error =
-        error(
-            BackupVerifier.verify(
-                store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
+        errorOf(
+            () ->
+                BackupVerifier.verify(
+                    store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
 
     assertThat(error.code()).isEqualTo(ErrorCode.RESTORE_FAILED);
     assertThat(error.detail()).startsWith("backup object").contains("written by an older build");
@@ -98,9 +96,10 @@ class GoldenBucketTest {
 
     try (var store = new DirectoryStore(file)) {
       assertThat(
-              error(
-                      SelectedBackup.use(
-                          store, Optional.empty(), Optional.empty(), selected -> selected))
+              errorOf(
+                      () ->
+                          SelectedBackup.use(
+                              store, Optional.empty(), Optional.empty(), selected -> selected))
                   .detail())
           .contains("backup.tar");
     }

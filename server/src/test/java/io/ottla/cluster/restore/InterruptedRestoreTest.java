@@ -3,6 +3,7 @@ package io.ottla.cluster.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.ObjectInfo;
@@ -40,8 +41,10 @@ class InterruptedRestoreTest {
     }
 
     var result =
-        BackupVerifier.verify(
-            store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE);
+        ServiceResult.of(
+            () ->
+                BackupVerifier.verify(
+                    store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
 
     assertThat(result.toOptional()).as(result.toString()).isPresent();
   }
@@ -49,7 +52,8 @@ class InterruptedRestoreTest {
   @Test
   void takeOverEndsIfItLosesEveryRace() {
     SelectedBackup selected =
-        SelectedBackup.use(store, Optional.empty(), Optional.empty(), found -> found)
+        ServiceResult.of(
+                () -> SelectedBackup.use(store, Optional.empty(), Optional.empty(), found -> found))
             .toOptional()
             .orElseThrow();
     AtomicInteger races = new AtomicInteger();

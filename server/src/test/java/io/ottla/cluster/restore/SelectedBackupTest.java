@@ -111,12 +111,11 @@ class SelectedBackupTest {
     assertThat(error(verify(backup.store, NEWEST)).detail())
         .contains(backup.archive.directory(), other.archive.directory());
     assertThat(
-            value(
-                    SelectedBackup.use(
-                        backup.store,
-                        Optional.of(other.archive.directory()),
-                        NEWEST,
-                        selected -> selected.identityIn(selected.readMetadata())))
+            SelectedBackup.use(
+                    backup.store,
+                    Optional.of(other.archive.directory()),
+                    NEWEST,
+                    selected -> selected.identityIn(selected.readMetadata()))
                 .backupId())
         .isEqualTo(other.archive.id());
   }
@@ -412,8 +411,7 @@ class SelectedBackupTest {
 
     value(copy(backup.store, target, at(1)));
 
-    assertThat(
-            value(SelectedBackup.use(target, ONLY_CLUSTER, NEWEST, SelectedBackup::raisedCounters)))
+    assertThat(SelectedBackup.use(target, ONLY_CLUSTER, NEWEST, SelectedBackup::raisedCounters))
         .isEqualTo(select(NEWEST).raisedCounters());
   }
 
@@ -455,33 +453,32 @@ class SelectedBackupTest {
   }
 
   private SelectedBackup select(Optional<Instant> at) {
-    return value(SelectedBackup.use(backup.store, ONLY_CLUSTER, at, selected -> selected));
+    return SelectedBackup.use(backup.store, ONLY_CLUSTER, at, selected -> selected);
   }
 
   private ServiceResult<RestorePointSummary> verify(ObjectStore store, Optional<Instant> at) {
-    return BackupVerifier.verify(store, ONLY_CLUSTER, at, scratch, RestoreProgress.NONE);
+    return ServiceResult.of(
+        () -> BackupVerifier.verify(store, ONLY_CLUSTER, at, scratch, RestoreProgress.NONE));
   }
 
   private static ServiceResult<RestorePointSummary> copy(
       ObjectStore from, ObjectStore to, Optional<Instant> at) {
-    return BackupCopier.copy(from, to, ONLY_CLUSTER, at, RestoreProgress.NONE, _ -> {});
+    return ServiceResult.of(
+        () -> BackupCopier.copy(from, to, ONLY_CLUSTER, at, RestoreProgress.NONE, _ -> {}));
   }
 
   private List<Long> endOffsets(ObjectStore store, Optional<Instant> at) {
     var directory = new ScratchDirectory(new SystemDisk(), DiskReserve.automatic(), scratch);
-    return value(
-        SelectedBackup.use(
-            store,
-            ONLY_CLUSTER,
-            at,
-            selected -> {
-              try (var cluster =
-                  ReplayedCluster.open(selected, directory, Long.MAX_VALUE, RestoreProgress.NONE)) {
-                Topic topic = cluster.view().topic(ScriptedBackup.TOPIC).orElseThrow();
-                return cluster.offsetRanges(topic).stream()
-                    .map(LogBounds.Bounds::endOffset)
-                    .toList();
-              }
-            }));
+    return SelectedBackup.use(
+        store,
+        ONLY_CLUSTER,
+        at,
+        selected -> {
+          try (var cluster =
+              ReplayedCluster.open(selected, directory, Long.MAX_VALUE, RestoreProgress.NONE)) {
+            Topic topic = cluster.view().topic(ScriptedBackup.TOPIC).orElseThrow();
+            return cluster.offsetRanges(topic).stream().map(LogBounds.Bounds::endOffset).toList();
+          }
+        });
   }
 }

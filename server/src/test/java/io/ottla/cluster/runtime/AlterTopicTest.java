@@ -42,11 +42,10 @@ class AlterTopicTest {
         var retentionUpdate =
             CompletableFuture.runAsync(
                 () ->
-                    value(
-                        topics.alter(
-                            alterRequest(OptionalLong.of(retentionBytes), OptionalInt.empty()))),
+                    topics.alter(
+                        alterRequest(OptionalLong.of(retentionBytes), OptionalInt.empty())),
                 Thread::startVirtualThread);
-        value(topics.alter(alterRequest(OptionalLong.empty(), OptionalInt.of(maxRecordBytes))));
+        topics.alter(alterRequest(OptionalLong.empty(), OptionalInt.of(maxRecordBytes)));
         retentionUpdate.join();
 
         TopicConfig config =
@@ -73,7 +72,7 @@ class AlterTopicTest {
       var topics = new Topics(deployment.deployment());
       LeaderReplica leader = leaderReplica(deployment);
       for (int i = 1; i <= 20; i++) {
-        value(topics.alter(alterRequest(OptionalLong.of(i), OptionalInt.empty())));
+        topics.alter(alterRequest(OptionalLong.of(i), OptionalInt.empty()));
 
         assertThat(leader.configs().get(id).retentionBytes()).isEqualTo(i);
       }
@@ -85,9 +84,8 @@ class AlterTopicTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       UUID id = deployment.createTopic("t", 1).topicId();
-      value(
-          new Topics(deployment.deployment())
-              .alter(alterRequest(OptionalLong.of(1_000_000), OptionalInt.empty())));
+      new Topics(deployment.deployment())
+          .alter(alterRequest(OptionalLong.of(1_000_000), OptionalInt.empty()));
       var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
       byte[] randomBytes = new byte[100_000];
       new Random(1).nextBytes(randomBytes);

@@ -103,7 +103,7 @@ public final class ClientHeap {
     ProduceEvents produce = new ProduceEvents(deployment, InstantSource.system());
     List<Long> ids = new ArrayList<>();
     for (int i = 0; i < producers; i++) {
-      ids.add(value(register.register(Optional.empty(), "p")).id());
+      ids.add(register.register(Optional.empty(), "p").id());
     }
     long startNanos = System.nanoTime();
     for (int request = 0; request < requests; request++) {
@@ -147,7 +147,7 @@ public final class ClientHeap {
                   List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
               MemberClient.UNKNOWN);
       long startNanos = System.nanoTime();
-      runConcurrently(numbers, _ -> consumerService.create(request));
+      runConcurrently(numbers, _ -> ServiceResult.of(() -> consumerService.create(request)));
       report("created " + consumers + " consumers", startNanos);
     }
   }

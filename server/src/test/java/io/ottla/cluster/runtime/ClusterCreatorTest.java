@@ -1,6 +1,5 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
@@ -35,11 +34,12 @@ class ClusterCreatorTest {
           .deployment()
           .withProvisioningLock(
               () -> {
-                value(creator.register(main, nodes, OptionalInt.empty(), Optional.empty()));
+                creator.register(main, nodes, OptionalInt.empty(), Optional.empty());
 
                 assertThat(
                         CompletableFuture.supplyAsync(
-                            () -> creator.ensureCluster(Optional.empty()),
+                            () ->
+                                ServiceResult.ofVoid(() -> creator.ensureCluster(Optional.empty())),
                             Thread::startVirtualThread))
                     .succeedsWithin(HangTimeout.DURATION)
                     .isEqualTo(ServiceResult.ok(Done.DONE));

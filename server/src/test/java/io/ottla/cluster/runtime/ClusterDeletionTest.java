@@ -1,11 +1,11 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
@@ -44,7 +44,10 @@ class ClusterDeletionTest {
             }
           });
 
-      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
+      assertThatThrownBy(
+              () ->
+                  ServiceResult.ofVoid(
+                      () -> new Clusters(deployment.deployment()).delete("c1", false)))
           .isInstanceOf(UncheckedIOException.class);
 
       events.publish(deployment, 5);
@@ -53,7 +56,7 @@ class ClusterDeletionTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       events.awaitAll(deployment);
-      value(new Clusters(deployment.deployment()).delete("c1", false));
+      new Clusters(deployment.deployment()).delete("c1", false);
       assertThat(data.resolve("c1")).doesNotExist();
     }
   }
@@ -69,7 +72,7 @@ class ClusterDeletionTest {
           });
       var clusters = new Clusters(deployment.deployment());
 
-      assertThatThrownBy(() -> clusters.delete("c1", false))
+      assertThatThrownBy(() -> ServiceResult.ofVoid(() -> clusters.delete("c1", false)))
           .isInstanceOf(UncheckedIOException.class);
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(
@@ -81,7 +84,7 @@ class ClusterDeletionTest {
                   assertThat(offline.state()).isEqualTo(OfflineCluster.OfflineState.DELETING));
 
       disk.setFault((operation, path) -> {});
-      value(clusters.delete("c1", false));
+      clusters.delete("c1", false);
       assertThat(data.resolve("c1")).doesNotExist();
       assertThat(
               new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
@@ -100,7 +103,10 @@ class ClusterDeletionTest {
               throw new IOException("No space left on device");
             }
           });
-      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
+      assertThatThrownBy(
+              () ->
+                  ServiceResult.ofVoid(
+                      () -> new Clusters(deployment.deployment()).delete("c1", false)))
           .isInstanceOf(UncheckedIOException.class);
     }
 

@@ -62,9 +62,9 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       publish(deployment, 30);
 
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
       publish(deployment, 30);
-      value(new Clusters(deployment.deployment()).startBroker("c1", 1));
+      new Clusters(deployment.deployment()).startBroker("c1", 1);
       publish(deployment, 30);
 
       awaitEqualReplicas(deployment);
@@ -80,9 +80,9 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       for (int broker = 1; broker <= 3; broker++) {
         publish(deployment, 10);
-        value(new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CLEAN));
+        new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CLEAN);
         publish(deployment, 10);
-        value(new Clusters(deployment.deployment()).startBroker("c1", broker));
+        new Clusters(deployment.deployment()).startBroker("c1", broker);
       }
 
       awaitEqualReplicas(deployment);
@@ -100,13 +100,13 @@ class ClusterFaultsTest {
       awaitEqualReplicas(deployment);
       var clusters = new Clusters(deployment.deployment());
 
-      value(clusters.stopBroker("c1", 2, StopMode.CRASH));
-      value(clusters.stopBroker("c1", 3, StopMode.CRASH));
+      clusters.stopBroker("c1", 2, StopMode.CRASH);
+      clusters.stopBroker("c1", 3, StopMode.CRASH);
       await().until(() -> new Readiness(deployment.deployment()).reasonsNotReady().size() == 4);
       ServiceError error = error(tryPublish(deployment, "refused", Duration.ofMillis(300)));
       Map<String, String> readable = readAll(deployment);
-      value(clusters.startBroker("c1", 2));
-      value(clusters.startBroker("c1", 3));
+      clusters.startBroker("c1", 2);
+      clusters.startBroker("c1", 3);
       publish(deployment, 30);
       awaitEqualReplicas(deployment);
 
@@ -125,11 +125,11 @@ class ClusterFaultsTest {
       deployment.createTopic("t", 3);
       publish(deployment, 30);
 
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH));
+      new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH);
       for (int i = 0; i < 40; i++) {
         publishLarge(deployment);
       }
-      value(new Clusters(deployment.deployment()).startBroker("c1", 3));
+      new Clusters(deployment.deployment()).startBroker("c1", 3);
       publish(deployment, 30);
 
       awaitEqualReplicas(deployment);

@@ -1,10 +1,10 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import java.io.IOException;
@@ -27,7 +27,7 @@ class ClusterShutdownTest {
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.createCluster("c1", 3);
       var clusters = new Clusters(deployment.deployment());
-      value(clusters.stopBroker("c1", 2, StopMode.CLEAN));
+      clusters.stopBroker("c1", 2, StopMode.CLEAN);
       Cluster cluster = deployment.deployment().onlineClusters().getFirst();
       Path directory = cluster.brokers().get(1).directory();
       disk.setFault(
@@ -37,7 +37,9 @@ class ClusterShutdownTest {
               awaitQuietly(resumeStartup);
             }
           });
-      var startup = CompletableFuture.supplyAsync(() -> clusters.startBroker("c1", 2));
+      var startup =
+          CompletableFuture.supplyAsync(
+              () -> ServiceResult.of(() -> clusters.startBroker("c1", 2)));
       awaitQuietly(startupBlocked);
 
       Thread closer = Thread.ofPlatform().start(cluster::close);

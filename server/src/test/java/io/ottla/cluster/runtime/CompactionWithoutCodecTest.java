@@ -170,18 +170,17 @@ class CompactionWithoutCodecTest {
   }
 
   private static void createTopic(TestDeployment deployment, Compression codec) {
-    value(
-        new Topics(deployment.deployment())
-            .create(
-                TopicRequest.of(
-                    Optional.empty(),
-                    codec.configName(),
-                    OptionalInt.of(GROUPS),
-                    config ->
-                        config
-                            .withSegmentBytes(1024)
-                            .withCompression(codec)
-                            .withCleanupPolicy(CleanupPolicy.COMPACT))));
+    new Topics(deployment.deployment())
+        .create(
+            TopicRequest.of(
+                Optional.empty(),
+                codec.configName(),
+                OptionalInt.of(GROUPS),
+                config ->
+                    config
+                        .withSegmentBytes(1024)
+                        .withCompression(codec)
+                        .withCleanupPolicy(CleanupPolicy.COMPACT)));
   }
 
   private static void publish(TestDeployment deployment, String topic) {

@@ -112,12 +112,12 @@ class CompactorTest {
       awaitEqualFiles(deployment);
       assertThat(readTable(deployment)).isEqualTo(expectedTable);
 
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
       clockOffsetMs.addAndGet(2 * TOMBSTONE_RETENTION.toMillis());
       publish(deployment, 90);
       compactor(deployment).sweep();
       publish(deployment, 10);
-      value(new Clusters(deployment.deployment()).startBroker("c1", 1));
+      new Clusters(deployment.deployment()).startBroker("c1", 1);
       publish(deployment, 10);
 
       awaitEqualFiles(deployment);
@@ -216,8 +216,8 @@ class CompactorTest {
 
       // The same must hold for a replica that is reopened after compaction was disabled.
       value(alter(deployment, CleanupPolicy.DELETE));
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CLEAN));
-      value(new Clusters(deployment.deployment()).startBroker("c1", 1));
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CLEAN);
+      new Clusters(deployment.deployment()).startBroker("c1", 1);
       deployment.awaitReady();
       assertThat(fetchOffsets(fetcher, 0, 1_000)).isEqualTo(fetchOffsets(newFetcher, 0, 1_000));
     }
@@ -225,15 +225,14 @@ class CompactorTest {
 
   private static List<Long> fetchOffsets(FetchEvents fetcher, long offset, int maxEvents) {
     FetchResult read =
-        value(
-            fetcher.fetch(
-                TestFetchRequests.of(
-                    Optional.empty(),
-                    "t",
-                    0,
-                    Optional.of(offset),
-                    Optional.empty(),
-                    new ReadLimits(maxEvents, 1 << 20, Duration.ZERO))));
+        fetcher.fetch(
+            TestFetchRequests.of(
+                Optional.empty(),
+                "t",
+                0,
+                Optional.of(offset),
+                Optional.empty(),
+                new ReadLimits(maxEvents, 1 << 20, Duration.ZERO)));
     return read.records().stream().map(StoredRecord::offset).toList();
   }
 
@@ -291,29 +290,30 @@ class CompactorTest {
   }
 
   private static void createTopic(TestDeployment deployment, CleanupPolicy policy) {
-    value(
-        new Topics(deployment.deployment())
-            .create(
-                TopicRequest.of(
-                    Optional.empty(),
-                    "t",
-                    OptionalInt.of(3),
-                    config ->
-                        config
-                            .withSegmentBytes(1024)
-                            .withCompression(Compression.LZ4)
-                            .withCleanupPolicy(policy))));
+    new Topics(deployment.deployment())
+        .create(
+            TopicRequest.of(
+                Optional.empty(),
+                "t",
+                OptionalInt.of(3),
+                config ->
+                    config
+                        .withSegmentBytes(1024)
+                        .withCompression(Compression.LZ4)
+                        .withCleanupPolicy(policy)));
   }
 
   private static ServiceResult<TopicDescription> alter(
       TestDeployment deployment, CleanupPolicy policy) {
-    return new Topics(deployment.deployment())
-        .alter(
-            TopicRequest.of(
-                Optional.empty(),
-                "t",
-                OptionalInt.empty(),
-                config -> config.withCleanupPolicy(policy)));
+    return ServiceResult.of(
+        () ->
+            new Topics(deployment.deployment())
+                .alter(
+                    TopicRequest.of(
+                        Optional.empty(),
+                        "t",
+                        OptionalInt.empty(),
+                        config -> config.withCleanupPolicy(policy))));
   }
 
   private static Cluster cluster(TestDeployment deployment) {

@@ -1,7 +1,7 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,6 +18,7 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.produce.ProduceEvents;
@@ -148,26 +149,27 @@ class ContinuousBackupTest {
   void journalIsRetainedDuringAnOutageButOnlyUpToItsLimit() throws IOException {
     try (TestDeployment server = open("data")) {
       Cluster cluster = createCluster(server);
-      RestorePoint first = value(cluster.backup().backUpNow(false));
+      RestorePoint first = cluster.backup().backUpNow(false);
 
       store.inject(Fault.STALL);
       var stalled =
           CompletableFuture.supplyAsync(
-              () -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
+              () -> ServiceResult.of(() -> cluster.backup().backUpNow(false)),
+              Thread::startVirtualThread);
       await().until(() -> store.stalledCount() > 0);
       publishLarge(server, cluster, 8);
       store.heal();
       value(stalled.join());
-      RestorePoint continued = value(cluster.backup().backUpNow(false));
+      RestorePoint continued = cluster.backup().backUpNow(false);
       assertThat(continued.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, continued);
 
       store.inject(Fault.UNAVAILABLE);
       publishLarge(server, cluster, 24);
-      assertThat(error(cluster.backup().backUpNow(false)).code())
+      assertThat(errorOf(() -> cluster.backup().backUpNow(false)).code())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
       store.heal();
-      RestorePoint resumed = value(cluster.backup().backUpNow(false));
+      RestorePoint resumed = cluster.backup().backUpNow(false);
       assertThat(resumed.groups().get(1).snapshot()).isNotEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, resumed);
     }
@@ -178,7 +180,7 @@ class ContinuousBackupTest {
   void backupContinuesAfterARestartAndReservesItsNameUntilTheClusterIsDeleted() throws IOException {
     RestorePoint first;
     try (TestDeployment server = open("data")) {
-      first = value(createCluster(server).backup().backUpNow(false));
+      first = createCluster(server).backup().backUpNow(false);
       events.publish(server, 1);
     }
 
@@ -186,19 +188,22 @@ class ContinuousBackupTest {
         TestDeployment empty = open("empty")) {
       server.awaitReady();
       Cluster cluster = server.deployment().find("c").orElseThrow();
-      RestorePoint next = value(cluster.backup().backUpNow(false));
+      RestorePoint next = cluster.backup().backUpNow(false);
       assertThat(next.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, next);
       assertThat(
-              error(new Clusters(empty.deployment()).create(TestDeployment.clusterRequest("c", 1)))
+              errorOf(
+                      () ->
+                          new Clusters(empty.deployment())
+                              .create(TestDeployment.clusterRequest("c", 1)))
                   .detail())
           .contains("ottla restore c");
 
-      value(server.deployment().deleteCluster("c"));
+      server.deployment().deleteCluster("c");
 
       ClusterArchive archive = ClusterArchive.of(objects, cluster.identity());
       await().until(() -> !archive.newest().orElseThrow().isLive());
-      assertThat(BackupNames.checkUnused(objects, "c")).isEmpty();
+      assertThat(ServiceResult.errorOf(() -> BackupNames.checkUnused(objects, "c"))).isEmpty();
     }
   }
 
@@ -209,7 +214,7 @@ class ContinuousBackupTest {
     try (TestDeployment server = TestDeployment.open(directory.resolve("data"));
         ObjectStore source = new DirectoryStore(target)) {
       Cluster cluster = createCluster(server);
-      Supplier<RestorePoint> backUp = () -> value(cluster.backup().backUpTo(target.toString()));
+      Supplier<RestorePoint> backUp = () -> cluster.backup().backUpTo(target.toString());
       StoredFile first = storedSegment(source, cluster, backUp.get());
       assertThat(storedSegment(source, cluster, backUp.get())).isEqualTo(first);
 
@@ -225,18 +230,19 @@ class ContinuousBackupTest {
   void restorePointReplaysToTheSameSegmentAndAnOutageDelaysNoPublish() throws IOException {
     try (TestDeployment server = open("data")) {
       Cluster cluster = createCluster(server);
-      value(cluster.backup().backUpNow(false));
+      cluster.backup().backUpNow(false);
       store.inject(Fault.STALL);
       var stalled =
           CompletableFuture.supplyAsync(
-              () -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
+              () -> ServiceResult.of(() -> cluster.backup().backUpNow(false)),
+              Thread::startVirtualThread);
       await().until(() -> store.stalledCount() > 0);
 
       events.publish(server, 3);
 
       store.heal();
       value(stalled.join());
-      assertRestorable(objects, cluster, value(cluster.backup().backUpNow(false)));
+      assertRestorable(objects, cluster, cluster.backup().backUpNow(false));
     }
   }
 
@@ -246,7 +252,7 @@ class ContinuousBackupTest {
     Cluster cluster;
     try (TestDeployment server = open("data")) {
       cluster = createCluster(server);
-      value(cluster.backup().backUpNow(false));
+      cluster.backup().backUpNow(false);
       events.publish(server, 1);
     }
 
@@ -258,13 +264,13 @@ class ContinuousBackupTest {
   void paddingIsNotUploaded() throws IOException {
     try (TestDeployment server = open("data")) {
       Cluster cluster = createCluster(server);
-      value(cluster.backup().backUpNow(false));
+      cluster.backup().backUpNow(false);
       var padding = new DataCommand.Padding(8_000);
       assertThat(cluster.dataGroup(1).accumulator().submitAndAwait(List.of(padding)))
           .isEqualTo(CommandResult.DONE);
       events.publish(server, 1);
 
-      RestorePoint restorePoint = value(cluster.backup().backUpNow(false));
+      RestorePoint restorePoint = cluster.backup().backUpNow(false);
 
       assertThat(objects.list(""))
           .filteredOn(object -> object.key().contains("/wal/"))
@@ -302,7 +308,7 @@ class ContinuousBackupTest {
       }
       corruptLastBytes(segment);
 
-      RestorePoint restorePoint = value(cluster.backup().backUpTo(target.toString()));
+      RestorePoint restorePoint = cluster.backup().backUpTo(target.toString());
 
       StoredFile stored = storedSegment(source, cluster, restorePoint);
       assertThat(stored.isCorrupt()).isFalse();
@@ -320,7 +326,7 @@ class ContinuousBackupTest {
       Cluster cluster = createCluster(server);
       corruptLastBytes(segmentIn(cluster.brokers().getFirst().directory()));
 
-      RestorePoint restorePoint = value(cluster.backup().backUpTo(target.toString()));
+      RestorePoint restorePoint = cluster.backup().backUpTo(target.toString());
 
       assertThat(storedSegment(source, cluster, restorePoint).isCorrupt()).isTrue();
     }

@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +10,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeTopics;
@@ -80,9 +82,8 @@ class DeploymentTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       TopicDescription after =
-          value(
-              new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED)
-                  .describe(Optional.empty(), "liked"));
+          new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED)
+              .describe(Optional.empty(), "liked");
 
       assertThat(after.topicId()).isEqualTo(before.topicId());
       assertThat(after.partitions()).hasSize(4);
@@ -93,7 +94,7 @@ class DeploymentTest {
   void neverReusesClusterNumber() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
-      value(new Clusters(deployment.deployment()).delete("c1", false));
+      new Clusters(deployment.deployment()).delete("c1", false);
       assertThat(data.resolve("c1")).doesNotExist();
     }
 
@@ -112,7 +113,7 @@ class DeploymentTest {
       deployment.createCluster("c1", 1);
       var clusters = new Clusters(deployment.deployment());
 
-      assertThat(error(clusters.create(TestDeployment.clusterRequest("c1", 1))).code())
+      assertThat(errorOf(() -> clusters.create(TestDeployment.clusterRequest("c1", 1))).code())
           .isEqualTo(ErrorCode.CLUSTER_EXISTS);
       for (String directory : List.of("c1", "c1/inner")) {
         var request =
@@ -123,7 +124,7 @@ class DeploymentTest {
                 OptionalInt.empty(),
                 OptionalDouble.empty(),
                 OptionalInt.empty());
-        assertThat(error(clusters.create(request)).code())
+        assertThat(errorOf(() -> clusters.create(request)).code())
             .isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
       }
 
@@ -138,9 +139,10 @@ class DeploymentTest {
     Files.writeString(data.resolve("photos/cat.txt"), "cat");
     try (var deployment = TestDeployment.open(data)) {
       ServiceError error =
-          error(
-              new Clusters(deployment.deployment())
-                  .create(TestDeployment.clusterRequest("photos", 1)));
+          errorOf(
+              () ->
+                  new Clusters(deployment.deployment())
+                      .create(TestDeployment.clusterRequest("photos", 1)));
 
       assertThat(error.code()).isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
       assertThat(data.resolve("photos/cat.txt")).hasContent("cat");
@@ -152,13 +154,13 @@ class DeploymentTest {
     try (var deployment = TestDeployment.open(TestDeployment.config(data))) {
       var clusters = new Clusters(deployment.deployment());
       for (String name : List.of("deployment.json.tmp", "Deployment.copy", "deployment.lock")) {
-        ServiceError error = error(clusters.create(TestDeployment.clusterRequest(name, 1)));
+        ServiceError error = errorOf(() -> clusters.create(TestDeployment.clusterRequest(name, 1)));
 
         assertThat(error.code()).as(name).isEqualTo(ErrorCode.INVALID_REQUEST);
         assertThat(error.attributes()).contains(new ErrorDetail.Field("log_directory"));
       }
 
-      value(clusters.create(TestDeployment.clusterRequest("deployment.test", 1)));
+      clusters.create(TestDeployment.clusterRequest("deployment.test", 1));
     }
   }
 
@@ -183,9 +185,9 @@ class DeploymentTest {
                 settings),
             Optional::empty)) {
       var clusters = new Clusters(deployment);
-      value(clusters.create(TestDeployment.clusterRequest("c1", 1)));
+      clusters.create(TestDeployment.clusterRequest("c1", 1));
 
-      ServiceError error = error(clusters.create(TestDeployment.clusterRequest("c2", 3)));
+      ServiceError error = errorOf(() -> clusters.create(TestDeployment.clusterRequest("c2", 3)));
 
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
       assertThat(data.resolve("c2")).doesNotExist();
@@ -208,7 +210,7 @@ class DeploymentTest {
       deployment.createCluster("c1", 1);
       TopicDescription first = deployment.createTopic("liked", 2);
 
-      value(new Topics(deployment.deployment()).delete(Optional.empty(), "liked"));
+      new Topics(deployment.deployment()).delete(Optional.empty(), "liked");
       TopicDescription second = deployment.createTopic("liked", 3);
 
       assertThat(second.topicId()).isNotEqualTo(first.topicId());
@@ -223,23 +225,26 @@ class DeploymentTest {
       deployment.createTopic("liked", 1);
       var topics = new Topics(deployment.deployment());
 
-      assertThat(error(topics.create(TestDeployment.topicRequest("liked", 1))).code())
+      assertThat(errorOf(() -> topics.create(TestDeployment.topicRequest("liked", 1))).code())
           .isEqualTo(ErrorCode.TOPIC_EXISTS);
-      assertThat(error(topics.create(TestDeployment.topicRequest("__transaction_state", 1))).code())
+      assertThat(
+              errorOf(() -> topics.create(TestDeployment.topicRequest("__transaction_state", 1)))
+                  .code())
           .isEqualTo(ErrorCode.INTERNAL_TOPIC);
       for (String name : List.of(".", "..", "a/b", "", "ä", "x".repeat(250))) {
-        assertThat(error(topics.create(TestDeployment.topicRequest(name, 1))).attributes())
+        assertThat(errorOf(() -> topics.create(TestDeployment.topicRequest(name, 1))).attributes())
             .contains(new ErrorDetail.Field("name"));
       }
       for (int partitions : List.of(0, -1, 1_001)) {
-        assertThat(error(topics.create(TestDeployment.topicRequest("t", partitions))).attributes())
+        assertThat(
+                errorOf(() -> topics.create(TestDeployment.topicRequest("t", partitions)))
+                    .attributes())
             .contains(new ErrorDetail.Field("partitions"));
       }
 
       assertThat(
-              value(
-                  new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED)
-                      .describeAll(Optional.empty())))
+              new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED)
+                  .describeAll(Optional.empty()))
           .extracting(TopicDescription::name)
           .containsExactly("__consumer_offsets", "liked");
     }
@@ -253,8 +258,8 @@ class DeploymentTest {
       deployment.createCluster("c2", 1);
       var describe = new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED);
 
-      assertThat(value(describe.describe(Optional.empty(), "liked")).cluster()).isEqualTo("c1");
-      assertThat(value(describe.describe(Optional.empty(), "__consumer_offsets")).cluster())
+      assertThat(describe.describe(Optional.empty(), "liked").cluster()).isEqualTo("c1");
+      assertThat(describe.describe(Optional.empty(), "__consumer_offsets").cluster())
           .isEqualTo("c1");
     }
   }
@@ -267,9 +272,15 @@ class DeploymentTest {
     value(
         first.underProvisioningLock(
             () ->
-                first
-                    .creator()
-                    .register(identity, List.of(1, 1, 1), OptionalInt.empty(), Optional.empty())));
+                ServiceResult.of(
+                    () ->
+                        first
+                            .creator()
+                            .register(
+                                identity,
+                                List.of(1, 1, 1),
+                                OptionalInt.empty(),
+                                Optional.empty()))));
     assertThat(new Readiness(first).reasonsNotReady())
         .as("a creation does not make the server unready")
         .isEmpty();

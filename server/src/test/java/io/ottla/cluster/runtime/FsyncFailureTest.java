@@ -1,6 +1,5 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -60,7 +59,7 @@ class FsyncFailureTest {
       await().until(() -> broker.raft().isEmpty());
       assertThat(syncedAfterFailure).doesNotContain(failedFile.get());
 
-      value(new Clusters(deployment.deployment()).startBroker("c1", 2));
+      new Clusters(deployment.deployment()).startBroker("c1", 2);
       assertThat(broker.state()).isEqualTo(BrokerState.RUNNING);
       AckedEvents.awaitInSync(deployment, "c1", 2);
       events.publish(deployment, 20);

@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -90,16 +91,18 @@ class FullDiskTest {
       assertThat(error.mayBeAppended()).contains(false);
       assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       assertThat(error.detail()).contains("broker-", "90000000", "100000000");
-      assertThat(error(new Topics(deployment.deployment()).create(topicRequest("new"))).code())
+      assertThat(
+              errorOf(() -> new Topics(deployment.deployment()).create(topicRequest("new"))).code())
           .isEqualTo(ErrorCode.DISK_FULL);
       assertThat(
-              error(
-                      new Clusters(deployment.deployment())
-                          .create(TestDeployment.clusterRequest("c2", 3)))
+              errorOf(
+                      () ->
+                          new Clusters(deployment.deployment())
+                              .create(TestDeployment.clusterRequest("c2", 3)))
                   .code())
           .isEqualTo(ErrorCode.DISK_FULL);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
-      value(new Topics(deployment.deployment()).delete(Optional.empty(), "old"));
+      new Topics(deployment.deployment()).delete(Optional.empty(), "old");
       Readiness readiness = new Readiness(deployment.deployment());
       assertThat(readiness.reasonsNotReady()).isEmpty();
       assertThat(readiness.warnings())
@@ -251,7 +254,8 @@ class FullDiskTest {
       await()
           .until(
               () ->
-                  new Topics(deployment.deployment()).delete(Optional.empty(), "old")
+                  ServiceResult.ofVoid(
+                          () -> new Topics(deployment.deployment()).delete(Optional.empty(), "old"))
                       instanceof ServiceResult.Ok);
 
       Files.delete(filler);

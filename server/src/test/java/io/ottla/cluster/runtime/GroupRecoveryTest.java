@@ -95,7 +95,7 @@ class GroupRecoveryTest {
       var clusters = new Clusters(deployment.deployment());
       // Crash broker 1 last, so that it has the entries of the elections caused by the first crash.
       for (int broker = brokers; broker >= 1; broker--) {
-        value(clusters.stopBroker("c1", broker, StopMode.CRASH));
+        clusters.stopBroker("c1", broker, StopMode.CRASH);
         if (broker == 3) {
           deployment.awaitReady();
         }
@@ -193,14 +193,16 @@ class GroupRecoveryTest {
   private static ServiceResult<List<String>> recover(
       Disk disk, Path data, int group, int sourceBroker, boolean execute) throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return recovery.recoverGroup("c1", group, OptionalInt.of(sourceBroker), execute);
+      return ServiceResult.of(
+          () -> recovery.recoverGroup("c1", group, OptionalInt.of(sourceBroker), execute));
     }
   }
 
   private static ServiceResult<List<String>> recoverAll(
       Disk disk, Path data, int sourceBroker, boolean execute) throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return recovery.recoverAllGroups("c1", OptionalInt.of(sourceBroker), execute);
+      return ServiceResult.of(
+          () -> recovery.recoverAllGroups("c1", OptionalInt.of(sourceBroker), execute));
     }
   }
 
@@ -270,11 +272,10 @@ class GroupRecoveryTest {
         AckedEvents.awaitInSync(deployment, "c1", broker);
       }
       ClusterCheck check =
-          value(
-              new CheckCluster(deployment.deployment())
-                  .check(
-                      new CheckCluster.CheckRequest(
-                          "c1", Optional.empty(), Optional.empty(), Duration.ofHours(1))));
+          new CheckCluster(deployment.deployment())
+              .check(
+                  new CheckCluster.CheckRequest(
+                      "c1", Optional.empty(), Optional.empty(), Duration.ofHours(1)));
       assertThat(check.equal()).as("%s", check).isTrue();
       assertThat(check.partitions())
           .isNotEmpty()
@@ -386,7 +387,7 @@ class GroupRecoveryTest {
       deployment.createTopic("t", 3);
       events.publish(deployment, 20);
       awaitAllApplied(deployment, 3);
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH));
+      new Clusters(deployment.deployment()).stopBroker("c1", 3, StopMode.CRASH);
       deployment.awaitReady();
       events.publish(deployment, 20);
       awaitAllApplied(deployment, 2);
@@ -412,7 +413,7 @@ class GroupRecoveryTest {
   private ServiceResult<List<String>> recoverFromNewest(Path data, boolean execute)
       throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return recovery.recoverAllGroups("c1", OptionalInt.empty(), execute);
+      return ServiceResult.of(() -> recovery.recoverAllGroups("c1", OptionalInt.empty(), execute));
     }
   }
 

@@ -169,7 +169,7 @@ class IdentityDamageTest {
     assertThat(leaderlessRuns).isEqualTo(1);
 
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {
-      TestDeployment.value(recovery.recoverAllGroups("c1", OptionalInt.of(2), true));
+      recovery.recoverAllGroups("c1", OptionalInt.of(2), true);
     }
     startAndVerify(data, "after the recovery", damage);
 

@@ -47,17 +47,18 @@ class InDoubtTopicTest {
 
       ServiceResult<TopicDescription> first;
       try {
-        first = withShortTimeout.create(TestDeployment.topicRequest("t", 2));
+        first =
+            ServiceResult.of(() -> withShortTimeout.create(TestDeployment.topicRequest("t", 2)));
       } finally {
         firstReturned.complete(null);
       }
       await().until(() -> cluster.view().topic("t").isPresent());
       ServiceResult<TopicDescription> differentRequest =
-          withLongTimeout.create(TestDeployment.topicRequest("t", 3));
+          ServiceResult.of(() -> withLongTimeout.create(TestDeployment.topicRequest("t", 3)));
       ServiceResult<TopicDescription> retry =
-          withLongTimeout.create(TestDeployment.topicRequest("t", 2));
+          ServiceResult.of(() -> withLongTimeout.create(TestDeployment.topicRequest("t", 2)));
       ServiceResult<TopicDescription> secondRetry =
-          withLongTimeout.create(TestDeployment.topicRequest("t", 2));
+          ServiceResult.of(() -> withLongTimeout.create(TestDeployment.topicRequest("t", 2)));
 
       assertThat(first).isInstanceOf(ServiceResult.Rejected.class);
       assertThat(codeOf(differentRequest)).isEqualTo(ErrorCode.TOPIC_EXISTS);
@@ -72,10 +73,15 @@ class InDoubtTopicTest {
       for (String name : new String[] {"c1", "c2"}) {
         fixture.createCluster(name, 1);
         var request = TestDeployment.topicRequest("t", 1);
-        new Topics(fixture.deployment())
-            .create(
-                TopicRequest.of(
-                    Optional.of(name), request.name(), request.partitions(), config -> config));
+        ServiceResult.of(
+            () ->
+                new Topics(fixture.deployment())
+                    .create(
+                        TopicRequest.of(
+                            Optional.of(name),
+                            request.name(),
+                            request.partitions(),
+                            config -> config)));
       }
     }
 
@@ -85,7 +91,7 @@ class InDoubtTopicTest {
           .pollInterval(Duration.ofMillis(1))
           .until(
               () -> {
-                var result = deployment.resolveTopic(Optional.empty(), "t");
+                var result = ServiceResult.of(() -> deployment.resolveTopic(Optional.empty(), "t"));
                 result
                     .toOptional()
                     .ifPresent(found -> assertThat(found.cluster().identity().number()).isZero());

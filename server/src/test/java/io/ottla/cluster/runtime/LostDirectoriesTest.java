@@ -1,7 +1,6 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.error;
-import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -95,8 +94,9 @@ class LostDirectoriesTest {
           .anyMatch(reason -> reason.contains("cluster delete --log-directory c1"));
 
       var clusters = new Clusters(deployment.deployment());
-      assertThat(error(clusters.delete("c1", false)).code()).isEqualTo(ErrorCode.CLUSTER_DAMAGED);
-      value(clusters.deleteOffline("c1"));
+      assertThat(errorOf(() -> clusters.delete("c1", false)).code())
+          .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
+      clusters.deleteOffline("c1");
 
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady()).isEmpty();
     }
@@ -110,21 +110,21 @@ class LostDirectoriesTest {
   @Test
   void nameAndLogDirectoryNeverSelectEachOthersCluster() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
-      value(deployment.deployment().createCluster(spec("orders", "orders-v2")));
-      value(deployment.deployment().createCluster(spec("legacy", "orders")));
+      deployment.deployment().createCluster(spec("orders", "orders-v2"));
+      deployment.deployment().createCluster(spec("legacy", "orders"));
     }
     new SystemDisk().deleteTree(data.resolve("orders"));
 
     try (var deployment = TestDeployment.open(data)) {
       var clusters = new Clusters(deployment.deployment());
 
-      assertThat(error(clusters.deleteOffline("orders-v2")).code())
+      assertThat(errorOf(() -> clusters.deleteOffline("orders-v2")).code())
           .isEqualTo(ErrorCode.CLUSTER_NOT_FOUND);
-      value(clusters.delete("orders", false));
+      clusters.delete("orders", false);
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(deployment.deployment().offlineClusters()).hasSize(1);
 
-      value(clusters.deleteOffline("orders"));
+      clusters.deleteOffline("orders");
       assertThat(deployment.deployment().offlineClusters()).isEmpty();
     }
   }
@@ -184,8 +184,8 @@ class LostDirectoriesTest {
 
       AckedEvents.copyTree(otherData.resolve("kept"), data.resolve("c1/broker-3"));
       var clusters = new Clusters(deployment.deployment());
-      value(clusters.startBroker("c1", 3));
-      value(clusters.startBroker("c1", 2));
+      clusters.startBroker("c1", 3);
+      clusters.startBroker("c1", 2);
       deployment.awaitReady();
       events.awaitAll(deployment);
       AckedEvents.awaitInSync(deployment, "c1", 2);
@@ -200,9 +200,9 @@ class LostDirectoriesTest {
       deployment.awaitReady();
       var clusters = new Clusters(deployment.deployment());
       for (int broker = 1; broker <= 2; broker++) {
-        value(clusters.stopBroker("c1", broker, StopMode.CLEAN));
+        clusters.stopBroker("c1", broker, StopMode.CLEAN);
         new SystemDisk().deleteTree(data.resolve("c1/broker-" + broker));
-        value(clusters.startBroker("c1", broker));
+        clusters.startBroker("c1", broker);
         AckedEvents.awaitInSync(deployment, "c1", broker);
       }
     }
@@ -355,7 +355,7 @@ class LostDirectoriesTest {
     createCluster(1, data);
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c2", 1);
-      value(new Topics(deployment.deployment()).create(TopicRequest.of(Optional.of("c2"), "u")));
+      new Topics(deployment.deployment()).create(TopicRequest.of(Optional.of("c2"), "u"));
     }
     for (String name : List.of("c2/cluster.json", "c2/cluster.copy", "c2/broker-1/broker.json")) {
       Files.write(data.resolve(name), "{}".getBytes(StandardCharsets.UTF_8));
@@ -372,7 +372,7 @@ class LostDirectoriesTest {
           .anyMatch(reason -> reason.contains("log_directory c2 is damaged"));
       events.awaitAll(deployment);
       assertNoFallbackToHealthyCluster(deployment);
-      assertThat(error(new Clusters(deployment.deployment()).delete("c2", false)).code())
+      assertThat(errorOf(() -> new Clusters(deployment.deployment()).delete("c2", false)).code())
           .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
     }
     assertThat(data.resolve("c2/broker-1/raft")).exists();
@@ -384,18 +384,18 @@ class LostDirectoriesTest {
    */
   private static void assertNoFallbackToHealthyCluster(TestDeployment deployment) {
     var describe = new DescribeTopics(deployment.deployment(), AuthorizationContext.UNLIMITED);
-    assertThat(value(describe.describe(Optional.empty(), "t")).cluster()).isEqualTo("c1");
-    assertThat(error(describe.describe(Optional.of("c1"), "u")).code())
+    assertThat(describe.describe(Optional.empty(), "t").cluster()).isEqualTo("c1");
+    assertThat(errorOf(() -> describe.describe(Optional.of("c1"), "u")).code())
         .isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-    assertThat(error(describe.describe(Optional.empty(), "u")).code())
+    assertThat(errorOf(() -> describe.describe(Optional.empty(), "u")).code())
         .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
     var topics = new Topics(deployment.deployment());
-    assertThat(error(topics.create(TopicRequest.of(Optional.empty(), "u"))).code())
+    assertThat(errorOf(() -> topics.create(TopicRequest.of(Optional.empty(), "u"))).code())
         .isEqualTo(ErrorCode.CLUSTER_REQUIRED);
-    value(topics.create(TopicRequest.of(Optional.of("c1"), "u")));
-    assertThat(error(describe.describe(Optional.empty(), "u")).code())
+    topics.create(TopicRequest.of(Optional.of("c1"), "u"));
+    assertThat(errorOf(() -> describe.describe(Optional.empty(), "u")).code())
         .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
-    value(topics.delete(Optional.of("c1"), "u"));
+    topics.delete(Optional.of("c1"), "u");
   }
 
   @Test
@@ -424,7 +424,7 @@ class LostDirectoriesTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c2", 1);
       deletedNumber = createAndGetNumber(deployment, "deleted");
-      value(new Clusters(deployment.deployment()).delete("deleted", false));
+      new Clusters(deployment.deployment()).delete("deleted", false);
     }
     Files.delete(data.resolve("deployment.json"));
     Files.delete(data.resolve("deployment.copy"));
@@ -531,9 +531,10 @@ class LostDirectoriesTest {
       deployment.awaitReady();
       events.awaitAll(deployment);
       assertThat(
-              error(
-                      new Clusters(deployment.deployment())
-                          .create(TestDeployment.clusterRequest("backup", 1)))
+              errorOf(
+                      () ->
+                          new Clusters(deployment.deployment())
+                              .create(TestDeployment.clusterRequest("backup", 1)))
                   .code())
           .isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
     }

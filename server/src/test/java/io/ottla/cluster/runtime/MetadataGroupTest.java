@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.result.ErrorCode;
@@ -147,7 +148,10 @@ class MetadataGroupTest {
     MetadataGroup metadata = new MetadataGroup(new FailoverGroup(), ClusterView.empty(), _ -> {});
 
     assertThat(
-            metadata.submit(new MetadataCommand.InitializeCluster(IDENTITY), HangTimeout.DURATION))
+            ServiceResult.of(
+                () ->
+                    metadata.submit(
+                        new MetadataCommand.InitializeCluster(IDENTITY), HangTimeout.DURATION)))
         .isInstanceOf(ServiceResult.Ok.class);
   }
 
@@ -164,6 +168,6 @@ class MetadataGroupTest {
 
   private static ErrorCode submitExpectingError(ReplicationGroup group, MetadataCommand command) {
     MetadataGroup metadata = new MetadataGroup(group, ClusterView.empty(), _ -> {});
-    return TestDeployment.error(metadata.submit(command, SUBMIT_TIMEOUT)).code();
+    return errorOf(() -> metadata.submit(command, SUBMIT_TIMEOUT)).code();
   }
 }

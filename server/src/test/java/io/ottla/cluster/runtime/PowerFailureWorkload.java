@@ -167,18 +167,17 @@ final class PowerFailureWorkload {
 
   private static void createTopic(
       TestDeployment deployment, String name, OptionalLong retentionBytes, CleanupPolicy policy) {
-    value(
-        new Topics(deployment.deployment())
-            .create(
-                TopicRequest.of(
-                    Optional.of(CLUSTER),
-                    name,
-                    OptionalInt.of(3),
-                    config ->
-                        config
-                            .withRetentionBytes(retentionBytes.orElse(config.retentionBytes()))
-                            .withSegmentBytes(4_096)
-                            .withCleanupPolicy(policy))));
+    new Topics(deployment.deployment())
+        .create(
+            TopicRequest.of(
+                Optional.of(CLUSTER),
+                name,
+                OptionalInt.of(3),
+                config ->
+                    config
+                        .withRetentionBytes(retentionBytes.orElse(config.retentionBytes()))
+                        .withSegmentBytes(4_096)
+                        .withCleanupPolicy(policy)));
   }
 
   static Cluster cluster(TestDeployment deployment) {
@@ -269,9 +268,9 @@ final class PowerFailureWorkload {
 
   private static void restart(
       Clusters clusters, int broker, StopMode mode, int downtimeMs, long endNanos) {
-    clusters.stopBroker(CLUSTER, broker, mode);
+    ServiceResult.of(() -> clusters.stopBroker(CLUSTER, broker, mode));
     pause(downtimeMs, endNanos);
-    clusters.startBroker(CLUSTER, broker);
+    ServiceResult.of(() -> clusters.startBroker(CLUSTER, broker));
   }
 
   private static void checkpoint(TestDeployment deployment, int broker) {
@@ -299,7 +298,7 @@ final class PowerFailureWorkload {
             .resolve(layout.groups().get(group).id().toString())
             .resolve("current");
     Disk disk = new MirroredDisk(modelDisk);
-    clusters.stopBroker(CLUSTER, broker, StopMode.CRASH);
+    ServiceResult.of(() -> clusters.stopBroker(CLUSTER, broker, StopMode.CRASH));
     lostReplica = new LostReplica(broker, group, journal);
     history.markDeleted(journal);
     try {
@@ -312,7 +311,7 @@ final class PowerFailureWorkload {
     } catch (IOException e) {
       throw new IllegalStateException(e);
     }
-    clusters.startBroker(CLUSTER, broker);
+    ServiceResult.of(() -> clusters.startBroker(CLUSTER, broker));
   }
 
   private void checkRebuildFinished(TestDeployment deployment) {

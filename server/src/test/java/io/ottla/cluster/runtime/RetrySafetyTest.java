@@ -63,14 +63,14 @@ class RetrySafetyTest {
 
       nowMs.addAndGet(5_000);
       assertThat(resendAll(deployment, producer)).isEqualTo(originalResults);
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
       assertThat(resendAll(deployment, producer))
           .as("after a leader change")
           .isEqualTo(originalResults);
-      value(new Clusters(deployment.deployment()).startBroker("c1", 1));
+      new Clusters(deployment.deployment()).startBroker("c1", 1);
       checkpoint(deployment);
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH));
-      value(new Clusters(deployment.deployment()).startBroker("c1", 2));
+      new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH);
+      new Clusters(deployment.deployment()).startBroker("c1", 2);
       assertThat(resendAll(deployment, producer))
           .as("after a checkpoint")
           .isEqualTo(originalResults);
@@ -105,7 +105,7 @@ class RetrySafetyTest {
     try (var deployment = TestDeployment.open(config())) {
       deployment.awaitReady();
       AckedEvents.awaitInSync(deployment, "c1", 2);
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
 
       assertThat(resendAll(deployment, producer)).isEqualTo(originalResults);
       assertThat(eventCount(deployment)).isEqualTo(20);
@@ -181,14 +181,13 @@ class RetrySafetyTest {
   /** Uploads a single-event stream with sequence 0 and returns the resulting error. */
   private ServiceError uploadError(TestDeployment deployment, long producer, String text) {
     ProduceStream stream =
-        value(
-            new ProduceEvents(deployment.deployment(), clock)
-                .openStream(
-                    new ProduceEvents.StreamRequest(
-                        Optional.empty(),
-                        "t",
-                        HangTimeout.DURATION,
-                        Optional.of(new ProducerSequence(producer, 0)))));
+        new ProduceEvents(deployment.deployment(), clock)
+            .openStream(
+                new ProduceEvents.StreamRequest(
+                    Optional.empty(),
+                    "t",
+                    HangTimeout.DURATION,
+                    Optional.of(new ProducerSequence(producer, 0))));
     return stream.append(List.of(new ProduceStream.NumberedEvent(0, event(0, text)))).orElseThrow();
   }
 
@@ -200,9 +199,8 @@ class RetrySafetyTest {
       long producer = register(deployment);
       deployment.createCluster("c2", 1);
       long foreignProducer =
-          value(
-                  new RegisterProducer(deployment.deployment())
-                      .register(Optional.of("c2"), "another cluster's"))
+          new RegisterProducer(deployment.deployment())
+              .register(Optional.of("c2"), "another cluster's")
               .id();
 
       for (long id : new long[] {producer + 1, foreignProducer, 0, 1L << 40}) {
@@ -277,8 +275,7 @@ class RetrySafetyTest {
   }
 
   private static long register(TestDeployment deployment) {
-    return value(new RegisterProducer(deployment.deployment()).register(Optional.of("c1"), "web-1"))
-        .id();
+    return new RegisterProducer(deployment.deployment()).register(Optional.of("c1"), "web-1").id();
   }
 
   private static long eventCount(TestDeployment deployment) {

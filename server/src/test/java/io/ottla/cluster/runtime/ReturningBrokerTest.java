@@ -130,7 +130,7 @@ class ReturningBrokerTest {
 
   @Test
   void freesDeletedSegmentsStopsAtReserveAndResumesAfterRestartWithoutLeader() throws IOException {
-    value(new Topics(deployment.deployment()).delete(Optional.empty(), "t"));
+    new Topics(deployment.deployment()).delete(Optional.empty(), "t");
     createTopic();
     publish(30);
     purgeJournals();
@@ -185,15 +185,14 @@ class ReturningBrokerTest {
    * Creates a partition in every group, so that a recreated topic replaces files of the same group.
    */
   private void createTopic() {
-    value(
-        new Topics(deployment.deployment())
-            .create(
-                TopicRequest.of(
-                    Optional.empty(),
-                    "t",
-                    OptionalInt.of(3),
-                    config ->
-                        config.withSegmentBytes(SEGMENT_BYTES).withCompression(Compression.NONE))));
+    new Topics(deployment.deployment())
+        .create(
+            TopicRequest.of(
+                Optional.empty(),
+                "t",
+                OptionalInt.of(3),
+                config ->
+                    config.withSegmentBytes(SEGMENT_BYTES).withCompression(Compression.NONE)));
   }
 
   private int group() {

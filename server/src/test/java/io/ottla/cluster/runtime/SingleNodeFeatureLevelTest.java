@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,11 +36,11 @@ class SingleNodeFeatureLevelTest {
 
     try (Deployment deployment = open()) {
       AdministerFeatures features = new AdministerFeatures(deployment);
-      assertThat(TestDeployment.error(features.upgrade(FeatureLevel.LATEST + 1)).detail())
+      assertThat(errorOf(() -> features.upgrade(FeatureLevel.LATEST + 1)).detail())
           .contains("supports only");
       assertThat(features.describe().level()).isEqualTo(OLD_LEVEL);
 
-      TestDeployment.value(features.upgrade(FeatureLevel.LATEST));
+      features.upgrade(FeatureLevel.LATEST);
     }
 
     assertThat(files().featureLevel()).isEqualTo(FeatureLevel.LATEST);

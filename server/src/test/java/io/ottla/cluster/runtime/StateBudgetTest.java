@@ -89,7 +89,7 @@ class StateBudgetTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       StateBudget budget = new StateBudget(withPartitionReplicas(DEFAULT, 20));
-      budget.add(TestDeployment.value(deployment.deployment().resolveCluster(Optional.of("c1"))));
+      budget.add(deployment.deployment().resolveCluster(Optional.of("c1")));
       assertThat(budget.maxBrokersForState(3)).isEqualTo(3);
 
       deployment.createTopic("t", 3);

@@ -241,7 +241,7 @@ public final class TestDeployment implements AutoCloseable {
 
   /** Creates a cluster with default settings. */
   public ClusterDescription createCluster(String name, int brokers) {
-    return value(new Clusters(deployment).create(clusterRequest(name, brokers)));
+    return new Clusters(deployment).create(clusterRequest(name, brokers));
   }
 
   public static Clusters.NewCluster clusterRequest(String name, int brokers) {
@@ -256,7 +256,7 @@ public final class TestDeployment implements AutoCloseable {
 
   /** Creates a topic with default settings. */
   public TopicDescription createTopic(String name, int partitions) {
-    return value(new Topics(deployment).create(topicRequest(name, partitions)));
+    return new Topics(deployment).create(topicRequest(name, partitions));
   }
 
   public static TopicRequest topicRequest(String name, int partitions) {

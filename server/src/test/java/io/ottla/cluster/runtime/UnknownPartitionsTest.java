@@ -81,9 +81,8 @@ class UnknownPartitionsTest {
   }
 
   private static List<ListedDirectory> quarantinedDirectories(TestDeployment deployment) {
-    return TestDeployment.value(
-            new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
-                .describe("c1"))
+    return new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+        .describe("c1")
         .quarantined()
         .orElseThrow();
   }

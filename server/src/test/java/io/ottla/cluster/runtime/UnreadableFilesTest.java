@@ -79,9 +79,8 @@ class UnreadableFilesTest {
       events.publish(deployment, 5);
       events.awaitAll(deployment);
       BrokerDescription failed =
-          TestDeployment.value(
-                  new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
-                      .describe("c1"))
+          new DescribeClusters(deployment.deployment(), AuthorizationContext.UNLIMITED)
+              .describe("c1")
               .brokers()
               .get(1);
       assertThat(failed.state()).isEqualTo(BrokerState.FAILED);

@@ -1,6 +1,5 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -41,7 +40,7 @@ class VoteWriteFailureTest {
       assertThat(publish(deployment, HangTimeout.DURATION)).isInstanceOf(ServiceResult.Ok.class);
       List<Path> blockers = blockVoteWrites();
 
-      value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
+      new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH);
       await()
           .during(Duration.ofSeconds(3))
           .until(

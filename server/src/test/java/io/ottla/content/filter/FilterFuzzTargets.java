@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.fuzz.FuzzInputs;
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
@@ -53,7 +54,8 @@ public final class FilterFuzzTargets {
   private static boolean compileAndEvaluate(byte[] input) {
     List<byte[]> parts = FuzzInputs.split(input, 4);
     Optional<Filter> compiled =
-        Filter.compileForGrant(new String(parts.get(0), UTF_8)).toOptional();
+        ServiceResult.of(() -> Filter.compileForGrant(new String(parts.get(0), UTF_8)))
+            .toOptional();
     if (compiled.isEmpty()) {
       return false;
     }

@@ -43,12 +43,13 @@ class FilterTest {
   }
 
   static Filter compile(String text) {
-    ServiceResult<Filter> result = Filter.compileForGrant(text);
+    ServiceResult<Filter> result = ServiceResult.of(() -> Filter.compileForGrant(text));
     return result.toOptional().orElseThrow(() -> new AssertionError(text + ": " + result));
   }
 
   private static ServiceError errorOf(String text) {
-    if (Filter.compile(text) instanceof ServiceResult.Rejected<Filter>(ServiceError error)) {
+    if (ServiceResult.of(() -> Filter.compile(text))
+        instanceof ServiceResult.Rejected<Filter>(ServiceError error)) {
       return error;
     }
     throw new AssertionError("accepted: " + text);
@@ -264,7 +265,7 @@ class FilterTest {
               .collect(Collectors.joining());
       assertThatCode(
               () ->
-                  Filter.compile(text)
+                  ServiceResult.of(() -> Filter.compile(text))
                       .toOptional()
                       .ifPresent(
                           filter -> {

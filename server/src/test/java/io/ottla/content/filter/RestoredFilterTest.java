@@ -3,6 +3,7 @@ package io.ottla.content.filter;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.record.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +40,7 @@ class RestoredFilterTest {
     List<Filter> checked = new ArrayList<>();
     for (String condition : CONDITIONS) {
       for (String operand : OPERANDS) {
-        FilterCompiler.compile(condition.formatted(operand), false)
+        ServiceResult.of(() -> FilterCompiler.compile(condition.formatted(operand), false))
             .toOptional()
             .ifPresent(checked::add);
       }

@@ -169,12 +169,14 @@ class BucketDamageModelTest {
 
   private void assertVerifies() {
     assertThat(
-            BackupVerifier.verify(
-                bucket.objects.copy(),
-                Optional.empty(),
-                Optional.empty(),
-                scratch,
-                RestoreProgress.NONE))
+            ServiceResult.of(
+                () ->
+                    BackupVerifier.verify(
+                        bucket.objects.copy(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        scratch,
+                        RestoreProgress.NONE)))
         .isInstanceOf(ServiceResult.Ok.class);
   }
 
@@ -236,9 +238,11 @@ class BucketDamageModelTest {
     Topic topic = cluster.view().topic("other").orElseThrow();
     var init =
         new InitProducer(Owner.ANONYMOUS, Optional.empty(), KafkaTransactions.MAX_TIMEOUT_MS);
-    TransactionalId created = awaitId(() -> transactions.initProducer(cluster, "id", init));
+    TransactionalId created =
+        awaitId(() -> ServiceResult.of(() -> transactions.initProducer(cluster, "id", init)));
     var begin = new AddParticipants(created.producer(), new TreeSet<>(Set.of(1)), true);
-    TransactionalId id = awaitId(() -> transactions.addParticipants(cluster, "id", begin));
+    TransactionalId id =
+        awaitId(() -> ServiceResult.of(() -> transactions.addParticipants(cluster, "id", begin)));
     var append =
         new DataCommand.Append(
             topic.id(),
@@ -247,7 +251,7 @@ class BucketDamageModelTest {
             Optional.of(new DedupToken.OfBatch(false, id.transactionNumber(), Owner.ANONYMOUS)));
     assertThat(cluster.dataGroup(topic, 0).accumulator().submitAndAwait(List.of(append)))
         .isEqualTo(CommandResult.DONE);
-    var _ = awaitId(() -> transactions.initProducer(cluster, "id", init));
+    var _ = awaitId(() -> ServiceResult.of(() -> transactions.initProducer(cluster, "id", init)));
   }
 
   /** Repeats a request while the previous transaction is still ending. */

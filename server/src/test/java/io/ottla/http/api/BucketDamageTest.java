@@ -38,7 +38,10 @@ class BucketDamageTest {
 
   private void assertVerifies(ObjectStore store) {
     ServiceResult<RestorePointSummary> result =
-        BackupVerifier.verify(store, Optional.empty(), Optional.empty(), scratch, (_, _, _) -> {});
+        ServiceResult.of(
+            () ->
+                BackupVerifier.verify(
+                    store, Optional.empty(), Optional.empty(), scratch, (_, _, _) -> {}));
     assertThat(result).isInstanceOf(ServiceResult.Ok.class);
   }
 
@@ -189,8 +192,7 @@ class BucketDamageTest {
       topic.read("offset=10").problem(503, "bucket_unavailable");
 
       assertThat(
-              DamagedBucket.archiverOf(server)
-                  .checkForDamage()
+              ServiceResult.of(() -> DamagedBucket.archiverOf(server).checkForDamage())
                   .toOptional()
                   .orElseThrow()
                   .objects())
@@ -248,13 +250,15 @@ class BucketDamageTest {
 
   private void copyTo(ObjectStore target) {
     assertThat(
-            BackupCopier.copy(
-                bucket.objects,
-                target,
-                Optional.empty(),
-                Optional.empty(),
-                (_, _, _) -> {},
-                _ -> {}))
+            ServiceResult.of(
+                () ->
+                    BackupCopier.copy(
+                        bucket.objects,
+                        target,
+                        Optional.empty(),
+                        Optional.empty(),
+                        (_, _, _) -> {},
+                        _ -> {})))
         .isInstanceOf(ServiceResult.Ok.class);
   }
 }

@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -8,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.HookedDisk;
 import io.ottla.service.admin.backup.RestoreBackup;
@@ -186,7 +186,7 @@ class ControllerFailoverTest {
         new TestRestores(nodes.services(oldController).restoreBackup())
             .topics(backup.selector(), request, moveWhileCopying);
 
-    assertThat(TestDeployment.error(result).detail()).contains("nothing was restored");
+    assertThat(error(result).detail()).contains("nothing was restored");
     ensureAllReady();
     controller().get("/topic/copy-of-" + topic + "?cluster=c1").problem(404, "topic_not_found");
     backup.restore(controller(), "topics=" + topic + "&as=copy-of-" + topic).ok(201);
@@ -322,8 +322,7 @@ class ControllerFailoverTest {
   void creationThatWaitsForItsClusterBlocksNoOtherChange() throws Exception {
     var created = createWithoutMajority("stuck", nodes.controllerId());
 
-    TestDeployment.value(
-        nodes.deployment(nodes.controllerId()).creator().ensureCluster(Optional.of("next")));
+    nodes.deployment(nodes.controllerId()).creator().ensureCluster(Optional.of("next"));
     controller().post("/cluster", "{\"name\":\"next\"}").ok(201);
     delete("/cluster/next");
     assertThat(created).isNotDone();

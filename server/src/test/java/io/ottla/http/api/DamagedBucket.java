@@ -133,7 +133,7 @@ final class DamagedBucket {
     TieredTopic.eventually(
         () -> {
           archiverOf(server).requestSnapshot(group);
-          if (!(archiverOf(server).backUpNow(false)
+          if (!(ServiceResult.of(() -> archiverOf(server).backUpNow(false))
               instanceof ServiceResult.Ok<RestorePoint>(RestorePoint point))) {
             throw new AssertionError("the backup has failed");
           }

@@ -13,6 +13,7 @@ import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -184,9 +185,13 @@ final class EmbeddedDeployment implements AutoCloseable {
   private static Map<String, Filter> namedFilters() {
     return Map.of(
         "mine",
-        Filter.compileForGrant("key == auth.sub").toOptional().orElseThrow(),
+        ServiceResult.of(() -> Filter.compileForGrant("key == auth.sub"))
+            .toOptional()
+            .orElseThrow(),
         "team",
-        Filter.compileForGrant("value.team in auth.teams").toOptional().orElseThrow());
+        ServiceResult.of(() -> Filter.compileForGrant("value.team in auth.teams"))
+            .toOptional()
+            .orElseThrow());
   }
 
   Services services() {

@@ -103,7 +103,7 @@ class FailedNodeCallsTest {
 
   @Test
   void failedQueueQueryIsNotReportedAsAMissingLeader() {
-    assertRejectedWithCause(() -> queue().counts());
+    assertRejectedWithCause(() -> ServiceResult.of(() -> queue().counts()));
     assertReportsCause("/queue/q/jobs?state=dead");
   }
 
@@ -111,14 +111,18 @@ class FailedNodeCallsTest {
   void delayOfAReleaseIsNotAcceptedUnchecked() {
     var release = new Ack(AckType.RELEASE, 1, 0, 1, 1_000, "");
 
-    assertRejectedWithCause(() -> queue().partitions().getFirst().validate(List.of(release)));
+    assertRejectedWithCause(
+        () -> ServiceResult.of(() -> queue().partitions().getFirst().validate(List.of(release))));
   }
 
   @Test
   void failedAcknowledgementReportsItsCause() {
     var release = new Ack(AckType.RELEASE, 1, 0, 1);
 
-    assertThat(queue().partitions().getFirst().ack(List.of(release)).toString()).contains(CAUSE);
+    assertThat(
+            ServiceResult.of(() -> queue().partitions().getFirst().ack(List.of(release)))
+                .toString())
+        .contains(CAUSE);
   }
 
   @Test
@@ -140,7 +144,12 @@ class FailedNodeCallsTest {
   void failedDeletionOfProducersReportsItsCause() {
     assertRejectedWithCause(
         () ->
-            cluster().maintenance().producerExpiry().expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO));
+            ServiceResult.of(
+                () ->
+                    cluster()
+                        .maintenance()
+                        .producerExpiry()
+                        .expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO)));
   }
 
   @Test
@@ -167,7 +176,8 @@ class FailedNodeCallsTest {
     assertThat(List.of("/events?topic=missing&partition=0", "/queue/missing/jobs?state=dead"))
         .allSatisfy(path -> assertThat(nodes.api(4).get(path).text()).contains(CAUSE));
     var command = new MetadataCommand.RegisterProducer("p", Owner.ANONYMOUS);
-    assertThat(cluster().submit(command, HangTimeout.DURATION).toString()).contains(CAUSE);
+    assertThat(ServiceResult.of(() -> cluster().submit(command, HangTimeout.DURATION)).toString())
+        .contains(CAUSE);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -92,7 +93,7 @@ class FirstClusterOnNodesTest {
         CompletableFuture.supplyAsync(() -> api.post(path, body), Thread::startVirtualThread);
     await().until(() -> !controller.onlineClusters().isEmpty());
 
-    TestDeployment.value(controller.createCluster(OTHER));
+    controller.createCluster(OTHER);
     freeDefaultDirectory();
 
     first.get().ok(status);
@@ -107,8 +108,15 @@ class FirstClusterOnNodesTest {
     var first = startAndAwaitBlocked(this::ensureCluster);
     var applied =
         startAndAwaitBlocked(
-            () -> services.manifests(Permissions.ALL).apply(Optional.empty(), manifest, false));
-    var created = startAndAwaitBlocked(() -> new Topics(controller).create(topic("t")));
+            () ->
+                ServiceResult.of(
+                    () ->
+                        services
+                            .manifests(Permissions.ALL)
+                            .apply(Optional.empty(), manifest, false)));
+    var created =
+        startAndAwaitBlocked(
+            () -> ServiceResult.of(() -> new Topics(controller).create(topic("t"))));
 
     freeDefaultDirectory();
 
@@ -122,17 +130,17 @@ class FirstClusterOnNodesTest {
   }
 
   private ServiceResult<Done> ensureCluster() {
-    return controller.creator().ensureCluster(Optional.empty());
+    return ServiceResult.ofVoid(() -> controller.creator().ensureCluster(Optional.empty()));
   }
 
   @Test
   void deletionEndsTheWaitForAClusterThatCannotBecomeReady() throws Exception {
     var first = startAndAwaitBlocked(this::ensureCluster);
 
-    TestDeployment.value(controller.deleteCluster(ClusterCreator.MAIN));
+    controller.deleteCluster(ClusterCreator.MAIN);
 
-    assertThat(TestDeployment.error(first.get()).detail()).endsWith("has deleted it");
-    TestDeployment.value(controller.createCluster(OTHER));
+    assertThat(error(first.get()).detail()).endsWith("has deleted it");
+    controller.createCluster(OTHER);
     assertThat(controller.onlineClusters()).extracting(Cluster::name).containsExactly("other");
   }
 

@@ -9,6 +9,7 @@ import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.producer.IdWindow;
@@ -73,7 +74,10 @@ class FullIdWindowTest {
   @Order(1)
   void memoryOfTheReplicasLimitsTheIds() {
     StateUsage ids =
-        dataGroup().queryLeader(new LeaderQuery.ReportUsage()).toOptional().orElseThrow().stream()
+        ServiceResult.of(() -> dataGroup().queryLeader(new LeaderQuery.ReportUsage()))
+            .toOptional()
+            .orElseThrow()
+            .stream()
             .filter(usage -> usage.kind() == StateKind.EVENT_IDS)
             .findAny()
             .orElseThrow();

@@ -232,7 +232,8 @@ class JobPathTest {
     String events = String.join(",", Collections.nCopies(jobs, "{\"value\":1}"));
     api.post("/events?topic=" + name, "{\"events\":[" + events + "]}").ok(201);
     for (int node : nodes.ids()) {
-      await().until(() -> queueOn(node).awaitReady().toOptional().isPresent());
+      await()
+          .until(() -> ServiceResult.of(() -> queueOn(node).awaitReady()).toOptional().isPresent());
     }
   }
 

@@ -559,7 +559,9 @@ class KeyErasureTest {
     }
     try (var recovery =
         OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
-      assertThat(recovery.recoverGroup("c", group.number(), OptionalInt.of(1), true))
+      assertThat(
+              ServiceResult.of(
+                  () -> recovery.recoverGroup("c", group.number(), OptionalInt.of(1), true)))
           .isInstanceOf(ServiceResult.Ok.class);
     }
   }

@@ -11,6 +11,7 @@ import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.datagroup.CommandResult;
@@ -169,9 +170,11 @@ class LostCellTest {
     eventually(
         () ->
             assertThat(
-                    cluster()
-                        .dataGroup(4)
-                        .queryLeader(new ListUnfinishedTransactions())
+                    ServiceResult.of(
+                            () ->
+                                cluster()
+                                    .dataGroup(4)
+                                    .queryLeader(new ListUnfinishedTransactions()))
                         .toOptional()
                         .map(
                             state ->
@@ -309,7 +312,11 @@ class LostCellTest {
     }
     Cluster host =
         nodes.deployment(cluster().locator().nodeOf(survivor)).onlineClusters().getFirst();
-    var _ = host.locator().startOrStop(host.broker(survivor).orElseThrow(), BrokerAction.START);
+    var _ =
+        ServiceResult.ofVoid(
+            () ->
+                host.locator()
+                    .startOrStop(host.broker(survivor).orElseThrow(), BrokerAction.START));
   }
 
   private FutureTask<Boolean> startEmpty(int node) throws IOException {

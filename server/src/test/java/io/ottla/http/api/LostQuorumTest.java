@@ -72,7 +72,8 @@ class LostQuorumTest {
       Cluster cluster = nodes.deployment(1).onlineClusters().getFirst();
       var split = new MetadataCommand.SplitCells(cluster.identity().split(2, clock.millis()));
 
-      assertThat(cluster.submit(split, HangTimeout.DURATION)).isInstanceOf(ServiceResult.Ok.class);
+      assertThat(ServiceResult.of(() -> cluster.submit(split, HangTimeout.DURATION)))
+          .isInstanceOf(ServiceResult.Ok.class);
 
       eventually(
           () ->

@@ -25,15 +25,9 @@ class ManyWebhooksTest {
     createWebhookWithTopic("idle");
     var template = find("idle").queue();
     for (int i = 0; i < 210; i++) {
-      var created =
-          queues()
-              .create(
-                  Optional.empty(),
-                  "a-" + i,
-                  List.of("idle"),
-                  template.settings(),
-                  template.webhook());
-      assertThat(created.toOptional()).isPresent();
+      queues()
+          .create(
+              Optional.empty(), "a-" + i, List.of("idle"), template.settings(), template.webhook());
     }
   }
 
@@ -89,11 +83,12 @@ class ManyWebhooksTest {
   void listDoesNotWaitForAWebhookThatWasDeletedMeanwhile() {
     createWebhookWithTopic("deleted");
     ServedQueue webhook = find("deleted");
-    assertThat(queues().delete(webhook, true).toOptional()).isPresent();
-    await().until(() -> webhook.counts().toOptional().isEmpty());
+    assertThat(ServiceResult.ofVoid(() -> queues().delete(webhook, true)).toOptional()).isPresent();
+    await().until(() -> ServiceResult.of(() -> webhook.counts()).toOptional().isEmpty());
 
     var result =
-        (ServiceResult.Rejected<?>) ServedQueue.batched(List.of(webhook)).getFirst().awaitReady();
+        (ServiceResult.Rejected<?>)
+            ServiceResult.of(() -> ServedQueue.batched(List.of(webhook)).getFirst().awaitReady());
 
     assertThat(result.error().code()).isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
   }
@@ -112,7 +107,7 @@ class ManyWebhooksTest {
   }
 
   private static ServedQueue find(String name) {
-    return queues().find(Optional.empty(), name).toOptional().orElseThrow();
+    return ServiceResult.of(() -> queues().find(Optional.empty(), name)).toOptional().orElseThrow();
   }
 
   private static long countOf(String webhook, String field) {

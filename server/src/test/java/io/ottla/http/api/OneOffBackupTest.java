@@ -87,7 +87,7 @@ class OneOffBackupTest {
     var commit =
         new GroupOffsets.KafkaCommitRequest(
             "negative", new RequestingMember("", Optional.empty()), -1, List.of(negative));
-    value(server.services().groupOffsets(Permissions.ALL).commit(cluster(), commit));
+    server.services().groupOffsets(Permissions.ALL).commit(cluster(), commit);
 
     JsonNode restored =
         TestBackup.create(api, "c1", directory)
@@ -110,11 +110,10 @@ class OneOffBackupTest {
             .with(TopicSetting.CLEANUP_POLICY, "")
             .with(TopicSetting.MAX_MESSAGE_BYTES, "10485760")
             .withDeclaredReplicas(1);
-    value(
-        server
-            .services()
-            .topics()
-            .create(TopicRequest.of(Optional.empty(), "deleted", OptionalInt.of(1), _ -> config)));
+    server
+        .services()
+        .topics()
+        .create(TopicRequest.of(Optional.empty(), "deleted", OptionalInt.of(1), _ -> config));
     createTopic("neighbor");
     Topic original = cluster().view().topic("deleted").orElseThrow();
     TestBackup backup = TestBackup.create(api, "c1", directory);

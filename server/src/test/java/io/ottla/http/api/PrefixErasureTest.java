@@ -187,7 +187,9 @@ class PrefixErasureTest {
         new AddParticipants(
             initProducer(batch).producer(), new TreeSet<>(topic.groupOfPartition()), true);
     TransactionalId id =
-        onCoordinator((service, cluster) -> service.addParticipants(cluster, batch.name(), begin));
+        onCoordinator(
+            (service, cluster) ->
+                ServiceResult.of(() -> service.addParticipants(cluster, batch.name(), begin)));
     for (int partition = 0; partition < PARTITIONS; partition++) {
       // Reads show only JSON in the field "value".
       String[] values =
@@ -213,7 +215,9 @@ class PrefixErasureTest {
   private TransactionalId initProducer(Batch batch) {
     var init =
         new InitProducer(Owner.ANONYMOUS, Optional.empty(), KafkaTransactions.MAX_TIMEOUT_MS);
-    return onCoordinator((service, cluster) -> service.initProducer(cluster, batch.name(), init));
+    return onCoordinator(
+        (service, cluster) ->
+            ServiceResult.of(() -> service.initProducer(cluster, batch.name(), init)));
   }
 
   /** Tries a request on each node, until it reaches the transaction's coordinator. */

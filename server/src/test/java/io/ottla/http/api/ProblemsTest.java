@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.monitoring.ProblemScope;
 import java.io.IOException;
@@ -186,10 +187,12 @@ class ProblemsTest {
 
   private static List<String> namesSeenBy(String permissions) {
     var everything = new ProblemScope(Optional.empty(), Optional.empty(), Optional.empty());
-    return server
-        .services()
-        .describeProblems(Permissions.parse(permissions))
-        .list(everything, List.of("insecure"))
+    return ServiceResult.of(
+            () ->
+                server
+                    .services()
+                    .describeProblems(Permissions.parse(permissions))
+                    .list(everything, List.of("insecure")))
         .toOptional()
         .orElseThrow()
         .problems()

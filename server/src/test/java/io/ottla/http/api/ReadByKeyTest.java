@@ -275,7 +275,8 @@ class ReadByKeyTest {
               order,
               new ReadLimits(count, 1 << 24, Duration.ZERO));
       TopicEvents page =
-          switch (deployment.services().pollTopic(Permissions.ALL).poll(request)) {
+          switch (ServiceResult.of(
+              () -> deployment.services().pollTopic(Permissions.ALL).poll(request))) {
             case ServiceResult.Ok<TopicEvents>(TopicEvents events) -> events;
             case ServiceResult.Rejected<TopicEvents>(var error) -> throw new AssertionError(error);
           };

@@ -21,6 +21,7 @@ import io.ottla.content.filter.ReadFilter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.QuotaTracker;
@@ -207,11 +208,14 @@ class ReadGrantTest {
   @Test
   void onlyTheKeysOfItsGrantNarrowARead() {
     var granted =
-        Filter.compileForGrant("key == auth.sub")
+        ServiceResult.of(() -> Filter.compileForGrant("key == auth.sub"))
             .toOptional()
             .orElseThrow()
             .withClaims(Map.of("sub", "ada"));
-    var team = Filter.compileForGrant("value.team == 'red'").toOptional().orElseThrow();
+    var team =
+        ServiceResult.of(() -> Filter.compileForGrant("value.team == 'red'"))
+            .toOptional()
+            .orElseThrow();
     List<IndexQuery> queries = new ArrayList<>();
     KeyIndex index =
         (_, _, query, from, to, _) -> {

@@ -128,18 +128,18 @@ class RecoveryTimeBenchmark {
     for (int i = 0; i < requests; i++) {
       publish(api, "local", i % 3);
       if (i == requests / 2) {
-        for (GroupCut cut : value(backup.backUpNow(false)).groups()) {
+        for (GroupCut cut : backup.backUpNow(false).groups()) {
           backup.requestSnapshot(cut.group());
           await()
               .atMost(Duration.ofMinutes(3))
               .until(
                   () ->
-                      value(backup.backUpNow(false)).groups().get(cut.group()).snapshot().index()
+                      backup.backUpNow(false).groups().get(cut.group()).snapshot().index()
                           >= cut.index());
         }
       }
     }
-    value(backup.backUpNow(false));
+    backup.backUpNow(false);
     return api.get("/topic/local").ok(200).findValues("end_offset");
   }
 

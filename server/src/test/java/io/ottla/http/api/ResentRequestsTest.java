@@ -252,7 +252,8 @@ class ResentRequestsTest {
 
     loseAllButAnOldReplica(replica);
     try (var recovery = OfflineRecovery.open(List.of(directory), disk, InstantSource.system())) {
-      assertThat(recovery.recoverGroup("c1", group, OptionalInt.of(1), true))
+      assertThat(
+              ServiceResult.of(() -> recovery.recoverGroup("c1", group, OptionalInt.of(1), true)))
           .isInstanceOf(ServiceResult.Ok.class);
     }
     restart();

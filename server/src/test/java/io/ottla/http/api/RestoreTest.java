@@ -2,6 +2,7 @@ package io.ottla.http.api;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
@@ -170,7 +171,7 @@ class RestoreTest {
       value(restore(server.services(), beforeLastEvent));
       publish(server.api(), 5);
       backUpNow(server.deployment());
-      value(server.deployment().deleteCluster("c"));
+      server.deployment().deleteCluster("c");
 
       value(restore(server.services(), NEWEST));
 
@@ -189,8 +190,8 @@ class RestoreTest {
       assertThat(events(server.api(), "t")).isEqualTo(originalEvents);
       assertThat(server.api().get("/webhook/w").ok(200).get("paused").asBoolean()).isTrue();
       publish(server.api(), 5);
-      error(cluster(server.deployment()).backup().backUpNow(true));
-      value(server.deployment().deleteCluster("c"));
+      errorOf(() -> cluster(server.deployment()).backup().backUpNow(true));
+      server.deployment().deleteCluster("c");
     }
     assertThat(store.list("")).isEqualTo(original.list(""));
   }
@@ -356,11 +357,10 @@ class RestoreTest {
             }
           };
       id =
-          value(
-                  stopped
-                      .services()
-                      .restoreBackup()
-                      .restoreTopics(NEWEST, request, false, waitWhileCopying))
+          stopped
+              .services()
+              .restoreBackup()
+              .restoreTopics(NEWEST, request, false, waitWhileCopying)
               .record()
               .id()
               .toString();
@@ -409,7 +409,7 @@ class RestoreTest {
                   .isPositive());
       uids = events(server.api(), "t").findValues("uid");
       backUpNow(server.deployment());
-      value(server.deployment().deleteCluster("c"));
+      server.deployment().deleteCluster("c");
 
       value(restore(server.services(), NEWEST));
       value(
@@ -462,7 +462,7 @@ class RestoreTest {
               assertThat(cluster(nodes.deployment(controller)).hasFinishedSplit(brokers)).isTrue());
       eventually(() -> backUpNow(nodes.deployment(controller)));
       int number = cluster(nodes.deployment(controller)).identity().number();
-      value(nodes.deployment(controller).deleteCluster("c"));
+      nodes.deployment(controller).deleteCluster("c");
 
       value(
           new TestRestores(nodes.services(controller).restoreBackup())
@@ -487,9 +487,7 @@ class RestoreTest {
       }
       eventually(
           () ->
-              assertThat(
-                      value(cluster(nodes.deployment(controller)).backup().backUpNow(false))
-                          .groups())
+              assertThat(cluster(nodes.deployment(controller)).backup().backUpNow(false).groups())
                   .hasSize(brokers + 1));
     }
   }
@@ -609,7 +607,7 @@ class RestoreTest {
   }
 
   private static Instant backUpNow(Deployment deployment) {
-    return Instant.ofEpochMilli(value(cluster(deployment).backup().backUpNow(false)).timeMs());
+    return Instant.ofEpochMilli(cluster(deployment).backup().backUpNow(false).timeMs());
   }
 
   private static long registerProducer(Api api) {
@@ -641,7 +639,7 @@ class RestoreTest {
 
   private void copyAndVerify(ObjectStore from, ObjectStore to) {
     Optional<String> cluster = Optional.empty();
-    value(BackupCopier.copy(from, to, cluster, Optional.empty(), RestoreProgress.NONE, _ -> {}));
-    value(BackupVerifier.verify(to, cluster, Optional.empty(), directory, RestoreProgress.NONE));
+    BackupCopier.copy(from, to, cluster, Optional.empty(), RestoreProgress.NONE, _ -> {});
+    BackupVerifier.verify(to, cluster, Optional.empty(), directory, RestoreProgress.NONE);
   }
 }

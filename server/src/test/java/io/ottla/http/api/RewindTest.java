@@ -268,7 +268,7 @@ class RewindTest {
           .until(
               () ->
                   hasCrashed.get()
-                      || value(server.services().restoreBackup().status(id)).record().hasEnded());
+                      || server.services().restoreBackup().status(id).record().hasEnded());
       return Optional.of(id).filter(_ -> hasCrashed.get());
     }
   }
@@ -452,7 +452,9 @@ class RewindTest {
         new BackupSelector(
             Optional.empty(), Optional.of("c"), Optional.of(Instant.parse(time)), false);
     var request = new RestoreBackup.ClusterRequest(false, false, true, false);
-    return value(services.restoreBackup().restoreCluster(selector, request, false, listener))
+    return services
+        .restoreBackup()
+        .restoreCluster(selector, request, false, listener)
         .record()
         .id()
         .toString();

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
@@ -69,8 +70,15 @@ class SecondServerTest {
       createHistory(production.api());
     }
     assertThat(
-            BackupCopier.copy(
-                    store, copy, Optional.empty(), Optional.empty(), RestoreProgress.NONE, _ -> {})
+            ServiceResult.of(
+                    () ->
+                        BackupCopier.copy(
+                            store,
+                            copy,
+                            Optional.empty(),
+                            Optional.empty(),
+                            RestoreProgress.NONE,
+                            _ -> {}))
                 .toOptional())
         .isPresent();
     List<ObjectInfo> before = copy.list("");

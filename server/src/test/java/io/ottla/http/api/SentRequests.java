@@ -60,7 +60,8 @@ final class SentRequests {
     post("/incoming-webhook", webhook + ",'secret':'" + SECRET + "'}").ok(201);
     httpProducer = post("/producer", "{'name':'p'}").ok(201).required("producer_id").asLong();
     var producerIds = server.get().services().allocateProducerId(Permissions.ALL);
-    kafkaProducer = awaitValue(() -> producerIds.allocate(cluster().name()));
+    kafkaProducer =
+        awaitValue(() -> ServiceResult.of(() -> producerIds.allocate(cluster().name())));
   }
 
   void createTopic(String name) {
@@ -214,17 +215,23 @@ final class SentRequests {
     var init =
         new InitProducer(Owner.ANONYMOUS, Optional.empty(), KafkaTransactions.MAX_TIMEOUT_MS);
     ProducerKey producer =
-        awaitValue(() -> kafka().initProducer(cluster(), name, init)).id().orElseThrow().producer();
+        awaitValue(() -> ServiceResult.of(() -> kafka().initProducer(cluster(), name, init)))
+            .id()
+            .orElseThrow()
+            .producer();
     int group = topic().groupOfPartition().getFirst();
     long number =
-        awaitValue(() -> kafka().acquireWritePermit(cluster(), name, producer, group, true))
+        awaitValue(
+                () ->
+                    ServiceResult.of(
+                        () -> kafka().acquireWritePermit(cluster(), name, producer, group, true)))
             .transactionNumber();
     Supplier<ByteBuffer> batch =
         () -> KafkaBatches.transactional(producer.producerId(), producer.epoch(), 0, quote(name));
     assertThat(awaitOutcome(() -> append(batch.get(), number))).isEqualTo(ACKNOWLEDGED);
     return () ->
-        kafka()
-            .endTransaction(cluster(), name, new EndTxn(producer, true, true))
+        ServiceResult.of(
+                () -> kafka().endTransaction(cluster(), name, new EndTxn(producer, true, true)))
             .toOptional()
             .map(outcome -> outcomeOf(outcome.result()))
             .orElse(null);

@@ -11,6 +11,7 @@ import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.state.metadata.CleanupPolicy;
@@ -152,7 +153,8 @@ class TieredStorageLifecycleTest {
           () ->
               assertThat(original.committedSnapshot(1).orElseThrow().partitions())
                   .allMatch(partition -> partition.files().size() <= 1));
-      assertThat(server.deployment().deleteCluster("c1").toOptional()).isPresent();
+      assertThat(ServiceResult.ofVoid(() -> server.deployment().deleteCluster("c1")).toOptional())
+          .isPresent();
       loseFirstSegment();
 
       assertThat(api.restore("drill=true", "{}").text()).contains("damaged_backup");
@@ -235,7 +237,8 @@ class TieredStorageLifecycleTest {
               stored.config().withCleanupPolicy(CleanupPolicy.COMPACT),
               1,
               stored.groupOfPartition().getFirst());
-      assertThat(cluster.submit(alter, HangTimeout.DURATION).toOptional()).isPresent();
+      assertThat(ServiceResult.of(() -> cluster.submit(alter, HangTimeout.DURATION)).toOptional())
+          .isPresent();
 
       eventually(() -> assertThat(topic.sizes("remote_bytes")).containsOnly(0L));
       topic.awaitReadableFrom(0);
@@ -306,12 +309,14 @@ class TieredStorageLifecycleTest {
       eventually(
           () ->
               assertThat(
-                      nodes
-                          .deployment(1)
-                          .onlineClusters()
-                          .getFirst()
-                          .backup()
-                          .backUpNow(false)
+                      ServiceResult.of(
+                              () ->
+                                  nodes
+                                      .deployment(1)
+                                      .onlineClusters()
+                                      .getFirst()
+                                      .backup()
+                                      .backUpNow(false))
                           .toOptional())
                   .isPresent());
 

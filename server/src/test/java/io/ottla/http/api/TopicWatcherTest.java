@@ -119,7 +119,8 @@ class TopicWatcherTest {
 
   @Test
   void waitingReadersLeaveHalfOfTheRequestMemory() {
-    Optional<Filter> filter = Filter.compile("value in [" + "1,".repeat(500) + "1]").toOptional();
+    Optional<Filter> filter =
+        ServiceResult.of(() -> Filter.compile("value in [" + "1,".repeat(500) + "1]")).toOptional();
     var pool = new MemoryPool(3L * filter.orElseThrow().memoryBytes());
     Supplier<ServiceResult<TopicTailer>> opener =
         () ->
@@ -157,7 +158,7 @@ class TopicWatcherTest {
 
   /** Starts a read, and returns once it has subscribed to the watcher and is waiting. */
   private static Future<ServiceResult<TopicEvents>> startWaiting(TopicTailer tailer) {
-    var result = new FutureTask<>(() -> tailer.next(FOREVER));
+    var result = new FutureTask<>(() -> ServiceResult.of(() -> tailer.next(FOREVER)));
     Thread reader = Thread.ofVirtual().start(result);
     await()
         .until(
@@ -186,31 +187,36 @@ class TopicWatcherTest {
   }
 
   private static TopicEvents next(TopicTailer tailer) throws InterruptedException {
-    return tailer.next(FOREVER).toOptional().orElseThrow();
+    return ServiceResult.of(() -> tailer.next(FOREVER)).toOptional().orElseThrow();
   }
 
   private TopicTailer open(int key, Optional<String> cursor) {
-    return open(Filter.compile("key == '" + key + "'").toOptional(), cursor, LIMITS)
+    return open(
+            ServiceResult.of(() -> Filter.compile("key == '" + key + "'")).toOptional(),
+            cursor,
+            LIMITS)
         .toOptional()
         .orElseThrow();
   }
 
   private ServiceResult<TopicTailer> open(
       Optional<Filter> filter, Optional<String> cursor, ReadLimits limits) {
-    return deployment
-        .services()
-        .pollTopic(Permissions.ALL)
-        .open(
-            new TopicRequest(
-                Optional.empty(),
-                topic,
-                StartFrom.EARLIEST,
-                cursor,
-                filter,
-                Optional.empty(),
-                false,
-                KeyOrder.OLDEST,
-                limits));
+    return ServiceResult.of(
+        () ->
+            deployment
+                .services()
+                .pollTopic(Permissions.ALL)
+                .open(
+                    new TopicRequest(
+                        Optional.empty(),
+                        topic,
+                        StartFrom.EARLIEST,
+                        cursor,
+                        filter,
+                        Optional.empty(),
+                        false,
+                        KeyOrder.OLDEST,
+                        limits)));
   }
 
   private static String event(int key, int value) {

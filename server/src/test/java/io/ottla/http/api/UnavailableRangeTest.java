@@ -286,13 +286,15 @@ class UnavailableRangeTest {
         request -> request.operation() == Operation.GET && request.key().contains(segment));
 
     var result =
-        BackupCopier.copy(
-            bucket.store,
-            new DirectoryStore(copy),
-            Optional.empty(),
-            Optional.empty(),
-            (_, _, _) -> {},
-            _ -> {});
+        ServiceResult.of(
+            () ->
+                BackupCopier.copy(
+                    bucket.store,
+                    new DirectoryStore(copy),
+                    Optional.empty(),
+                    Optional.empty(),
+                    (_, _, _) -> {},
+                    _ -> {}));
 
     assertThat(result)
         .isInstanceOfSatisfying(

@@ -70,7 +70,8 @@ final class FakeProduceStream implements ProduceStream {
       List<NumberedEvent> events, EncodingBudget budget, int maxSkipped) {
     for (int i = 0; encodedValue != null && i < events.size(); i++) {
       Event encoded = events.get(i).event().withEncodedValue(encodedValue);
-      if (budget.reserve(encoded) instanceof ServiceResult.Rejected<Event> rejected) {
+      if (ServiceResult.of(() -> budget.reserve(encoded))
+          instanceof ServiceResult.Rejected<Event> rejected) {
         return new ValidPrefix<>(events.subList(0, i), Optional.of(rejected.error()));
       }
     }
@@ -78,11 +79,11 @@ final class FakeProduceStream implements ProduceStream {
   }
 
   @Override
-  public ServiceResult<Event> validate(Event event) {
-    return event.key() != null && text(event.key()).equals(TOO_LARGE_KEY)
-        ? ServiceResult.rejected(
-            ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended())
-        : ServiceResult.ok(event);
+  public Event validate(Event event) {
+    if (event.key() != null && text(event.key()).equals(TOO_LARGE_KEY)) {
+      throw ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended().exception();
+    }
+    return event;
   }
 
   @Override

@@ -118,7 +118,7 @@ class BrokerPortsTest {
 
   private ServiceResult<ClusterDescription> create(
       String name, int brokers, OptionalInt kafkaPort) {
-    return services.clusters().create(newCluster(name, brokers, kafkaPort));
+    return ServiceResult.of(() -> services.clusters().create(newCluster(name, brokers, kafkaPort)));
   }
 
   private static Clusters.NewCluster newCluster(String name, int brokers, OptionalInt kafkaPort) {
@@ -132,7 +132,7 @@ class BrokerPortsTest {
   }
 
   private ClusterDescription describe(String name) {
-    return unwrap(services.describeClusters(Permissions.ALL).describe(name));
+    return services.describeClusters(Permissions.ALL).describe(name);
   }
 
   private static <T> T unwrap(ServiceResult<T> result) {
@@ -211,11 +211,11 @@ class BrokerPortsTest {
     assertThat(initialPorts).hasSize(3).allMatch(BrokerPortsTest::isListening);
     assertThat(cluster.kafkaAddress()).contains("kafka.test:" + initialPorts.getFirst());
 
-    unwrap(services.clusters().stopBroker("c1", 2, StopMode.CRASH));
+    services.clusters().stopBroker("c1", 2, StopMode.CRASH);
     await().until(() -> !isListening(initialPorts.get(1)));
     assertThat(openPorts(describe("c1"))).containsExactly(initialPorts.get(0), initialPorts.get(2));
 
-    unwrap(services.clusters().startBroker("c1", 2));
+    services.clusters().startBroker("c1", 2);
     await().until(() -> openPorts(describe("c1")).equals(initialPorts));
     assertThat(isListening(initialPorts.get(1))).isTrue();
   }
@@ -241,7 +241,7 @@ class BrokerPortsTest {
 
   private List<String> problems() {
     var everything = new ProblemScope(Optional.empty(), Optional.empty(), Optional.empty());
-    var list = unwrap(services.describeProblems(Permissions.ALL).list(everything, List.of()));
+    var list = services.describeProblems(Permissions.ALL).list(everything, List.of());
     return list.problems().stream().map(HealthProblem::summary).toList();
   }
 
@@ -280,7 +280,7 @@ class BrokerPortsTest {
     ports.close();
     Clusters.NewCluster cluster = newCluster("c1", 1, OptionalInt.of(KafkaPorts.ANY));
 
-    unwrap(services.clusters().create(cluster, /* originalNumber= */ OptionalInt.empty()));
+    services.clusters().create(cluster, /* originalNumber= */ OptionalInt.empty());
 
     assertThat(services.readiness().reasonsNotReady()).isEmpty();
     String reason = "cluster c1: the Kafka ports are not open yet";
@@ -304,7 +304,7 @@ class BrokerPortsTest {
     unwrap(create("c1", 3, OptionalInt.empty()));
     ClusterDescription other = unwrap(create("c2", 1, OptionalInt.of(KafkaPorts.ANY)));
 
-    assertThat(unwrap(deployment.cluster(Optional.of("c1"))).endpoints())
+    assertThat(deployment.cluster(Optional.of("c1")).endpoints())
         .extracting(BrokerEndpoint::address)
         .containsExactly("a.test:1001", "b.test:2002", "c.test:3003");
     assertThat(isListening(defaultPortSocket.getLocalPort() + 2)).isTrue();
@@ -355,7 +355,7 @@ class BrokerPortsTest {
         assertThat(admin.describeCluster().nodes().get())
             .extracting(node -> node.id() + " " + node.host() + ":" + node.port())
             .containsExactly("1 " + address);
-        unwrap(services.clusters().stopBroker("c1", 1, StopMode.CRASH));
+        services.clusters().stopBroker("c1", 1, StopMode.CRASH);
       }
     }
 
@@ -366,20 +366,22 @@ class BrokerPortsTest {
   void portsCanBeChangedAndDisabled() throws IOException {
     List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
-    var result = services.clusters().alter("c1", OptionalInt.of(defaultPortSocket.getLocalPort()));
+    var result =
+        ServiceResult.of(
+            () ->
+                services.clusters().alter("c1", OptionalInt.of(defaultPortSocket.getLocalPort())));
     assertThat(result)
         .isInstanceOfSatisfying(
             ServiceResult.Rejected.class,
             failure -> assertThat(failure.error().code()).isEqualTo(ErrorCode.PORT_IN_USE));
     assertThat(openPorts(describe("c1"))).isEqualTo(initialPorts);
 
-    ClusterDescription closed =
-        unwrap(services.clusters().alter("c1", OptionalInt.of(KafkaPorts.NONE)));
+    ClusterDescription closed = services.clusters().alter("c1", OptionalInt.of(KafkaPorts.NONE));
     assertThat(closed.kafkaAddress()).isEmpty();
     await().until(() -> !isListening(initialPorts.getFirst()));
 
     int port = FreePorts.find(1).getFirst();
-    assertThat(openPorts(unwrap(services.clusters().alter("c1", OptionalInt.of(port)))))
+    assertThat(openPorts(services.clusters().alter("c1", OptionalInt.of(port))))
         .containsExactly(port);
     assertThat(isListening(port)).isTrue();
   }
@@ -388,7 +390,7 @@ class BrokerPortsTest {
   void deletingClusterClosesItsPorts() {
     List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
-    unwrap(services.clusters().delete("c1", false));
+    services.clusters().delete("c1", false);
 
     await().until(() -> !isListening(initialPorts.getFirst()));
   }

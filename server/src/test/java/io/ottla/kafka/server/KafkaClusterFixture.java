@@ -38,31 +38,33 @@ final class KafkaClusterFixture implements AutoCloseable {
             InstantSource.system(),
             new WebhookClient(
                 new EndpointPolicy(true, List.of(), List.of()), InstantSource.system()),
-            Map.of("mine", Filter.compileForGrant("key == auth.sub").toOptional().orElseThrow()));
-    unwrap(
-        services
-            .clusters()
-            .create(
-                new Clusters.NewCluster(
-                    "c1",
-                    OptionalInt.of(1),
-                    Optional.empty(),
-                    OptionalInt.empty(),
-                    OptionalDouble.empty(),
-                    OptionalInt.empty())));
-    unwrap(
-        services
-            .topics()
-            .create(
-                TopicRequest.of(
-                    Optional.empty(),
-                    TOPIC,
-                    OptionalInt.of(3),
-                    config -> config.withCompression(Compression.NONE))));
+            Map.of(
+                "mine",
+                ServiceResult.of(() -> Filter.compileForGrant("key == auth.sub"))
+                    .toOptional()
+                    .orElseThrow()));
+    services
+        .clusters()
+        .create(
+            new Clusters.NewCluster(
+                "c1",
+                OptionalInt.of(1),
+                Optional.empty(),
+                OptionalInt.empty(),
+                OptionalDouble.empty(),
+                OptionalInt.empty()));
+    services
+        .topics()
+        .create(
+            TopicRequest.of(
+                Optional.empty(),
+                TOPIC,
+                OptionalInt.of(3),
+                config -> config.withCompression(Compression.NONE)));
   }
 
   ListenerBroker listenerBroker() {
-    return new ListenerBroker(unwrap(deployment.cluster(Optional.of("c1"))), 1);
+    return new ListenerBroker(deployment.cluster(Optional.of("c1")), 1);
   }
 
   Services services() {

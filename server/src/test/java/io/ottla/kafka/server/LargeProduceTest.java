@@ -1,6 +1,5 @@
 package io.ottla.kafka.server;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -175,7 +174,7 @@ class LargeProduceTest {
   private static Topic createTopic(int partitions) {
     String name = "t-" + UUID.randomUUID();
     var request = TopicRequest.of(Optional.empty(), name, OptionalInt.of(partitions), c -> c);
-    value(cluster.services().topics().create(request));
+    cluster.services().topics().create(request);
     Topic topic = cluster.listenerBroker().cluster().view().topic(name).orElseThrow();
     await().until(() -> !endOffsets(topic).contains(-1L));
     return topic;

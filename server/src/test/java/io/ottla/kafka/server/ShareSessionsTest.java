@@ -71,17 +71,16 @@ class ShareSessionsTest {
         new QueueSettings(
             QueueSettings.EARLIEST, 3_600_000, new RetryPolicy(2, 0, 0), QueueOrder.NONE, false);
     queue =
-        value(
-            cluster
-                .services()
-                .queues(Permissions.ALL, Action.OPERATE)
-                .create(
-                    Optional.empty(),
-                    "q-" + UUID.randomUUID(),
-                    List.of(TOPIC),
-                    settings,
-                    Optional.empty())
-                .then(ServedQueue::awaitReady));
+        cluster
+            .services()
+            .queues(Permissions.ALL, Action.OPERATE)
+            .create(
+                Optional.empty(),
+                "q-" + UUID.randomUUID(),
+                List.of(TOPIC),
+                settings,
+                Optional.empty())
+            .awaitReady();
     listener = server.listen(cluster.listenerBroker(), 0);
     port = listener.port();
   }
@@ -92,11 +91,11 @@ class ShareSessionsTest {
 
     try (var socket = new KafkaSocket(port)) {
       assertThat(accept(socket, "other", 0).error()).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
-      assertThat(value(queue.counts()).accepted()).isZero();
+      assertThat(queue.counts().accepted()).isZero();
       assertThat(accept(socket, "m", 0).error()).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
     }
 
-    assertThat(value(queue.counts()).accepted()).isOne();
+    assertThat(queue.counts().accepted()).isOne();
   }
 
   @Test
@@ -121,11 +120,11 @@ class ShareSessionsTest {
       assertThat(fetch(fetches, "m", 0, 0)).isTrue();
       assertThat(acknowledge(others, "m", 1, 0)).containsOnlyKeys(Errors.NONE);
       assertThat(continueSession(fetches, "m", 2, 1)).isEqualTo(Errors.NONE);
-      assertThat(value(queue.counts()).inFlight()).isOne();
+      assertThat(queue.counts().inFlight()).isOne();
 
       assertThat(acknowledge(others, "m", -1, 1)).containsOnlyKeys(Errors.NONE);
 
-      assertThat(value(queue.counts()).accepted()).isEqualTo(2);
+      assertThat(queue.counts().accepted()).isEqualTo(2);
       assertThat(continueSession(fetches, "m", 4, 1)).isEqualTo(Errors.SHARE_SESSION_NOT_FOUND);
     }
   }
@@ -136,14 +135,14 @@ class ShareSessionsTest {
       assertThat(fetch(socket, "first", 0, 0)).isTrue();
       assertThat(fetch(socket, "second", 1, 0)).isTrue();
 
-      assertThat(value(queue.counts()).inFlight()).isEqualTo(2);
+      assertThat(queue.counts().inFlight()).isEqualTo(2);
       assertThat(acknowledge(socket, "third", 1, 0))
           .containsOnlyKeys(Errors.SHARE_SESSION_NOT_FOUND);
       assertThat(continueSession(socket, "first", 1, 0)).isEqualTo(Errors.NONE);
       assertThat(continueSession(socket, "second", 1, 1)).isEqualTo(Errors.NONE);
     }
 
-    await().until(() -> value(queue.counts()).inFlight() == 0);
+    await().until(() -> queue.counts().inFlight() == 0);
   }
 
   @Test
@@ -154,12 +153,12 @@ class ShareSessionsTest {
         assertThat(fetch(earlier, "stays", 1, 0)).isTrue();
         assertThat(continueSession(latest, "moves", 1, 0)).isEqualTo(Errors.NONE);
       }
-      await().until(() -> value(queue.counts()).inFlight() == 1);
+      await().until(() -> queue.counts().inFlight() == 1);
 
       assertThat(continueSession(latest, "moves", 2, 0)).isEqualTo(Errors.NONE);
     }
 
-    await().until(() -> value(queue.counts()).inFlight() == 0);
+    await().until(() -> queue.counts().inFlight() == 0);
   }
 
   @Test
@@ -188,7 +187,7 @@ class ShareSessionsTest {
         var request = request("m", new FetchPartition().setAcknowledgementBatches(List.of(batch)));
         request.setShareSessionEpoch(2).setMaxRecords(1).setMaxWaitMs(HangTimeout.MILLIS);
         waiting = threads.submit(() -> fetches.call(2, request));
-        await().until(() -> value(queue.counts()).accepted() == 1);
+        await().until(() -> queue.counts().accepted() == 1);
 
         var close = new ShareAcknowledgeRequestData().setGroupId(queue.queue().name());
         close.setMemberId("m").setShareSessionEpoch(-1);
@@ -196,7 +195,7 @@ class ShareSessionsTest {
       }
 
       assertThat(hasAcquired((ShareFetchResponse) waiting.get())).isFalse();
-      await().until(() -> value(queue.counts()).inFlight() == 0);
+      await().until(() -> queue.counts().inFlight() == 0);
     }
   }
 
@@ -255,7 +254,7 @@ class ShareSessionsTest {
     try (var socket = new KafkaSocket(port)) {
       assertThat(fetch(socket, member, partition, 0)).isTrue();
     }
-    await().until(() -> value(queue.counts()).inFlight() == 0);
+    await().until(() -> queue.counts().inFlight() == 0);
   }
 
   /** Opens a session, and returns whether it has acquired a record. */

@@ -11,6 +11,7 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.TestServices;
@@ -93,7 +94,8 @@ class TopicDeclarationTest {
             OptionalInt.empty(),
             OptionalDouble.of(-1),
             OptionalInt.empty());
-    assertThat(services.clusters().create(cluster).toOptional()).isPresent();
+    assertThat(ServiceResult.of(() -> services.clusters().create(cluster)).toOptional())
+        .isPresent();
     clientConfig = KafkaClients.config(address);
     admin = Admin.create(clientConfig);
   }
@@ -159,11 +161,15 @@ class TopicDeclarationTest {
     }
     topics.forEach((factor, topic) -> awaitIsr(topic, factor));
 
-    assertThat(services.clusters().stopBroker("c1", 2, StopMode.CRASH).toOptional()).isPresent();
+    assertThat(
+            ServiceResult.of(() -> services.clusters().stopBroker("c1", 2, StopMode.CRASH))
+                .toOptional())
+        .isPresent();
     try {
       topics.forEach((factor, topic) -> awaitIsr(topic, Math.min(factor, 2)));
     } finally {
-      assertThat(services.clusters().startBroker("c1", 2).toOptional()).isPresent();
+      assertThat(ServiceResult.of(() -> services.clusters().startBroker("c1", 2)).toOptional())
+          .isPresent();
     }
     topics.forEach((factor, topic) -> awaitIsr(topic, factor));
   }

@@ -1,6 +1,5 @@
 package io.ottla.kafka.server;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -79,11 +78,10 @@ class WideGroupDescriptionTest {
     Optional<String> key = Optional.empty();
     do {
       Page<ConsumerSummary> page =
-          value(
-              cluster
-                  .services()
-                  .describeConsumers(Permissions.ALL)
-                  .list(Optional.empty(), Optional.empty(), new PageRequest(1_000, key)));
+          cluster
+              .services()
+              .describeConsumers(Permissions.ALL)
+              .list(Optional.empty(), Optional.empty(), new PageRequest(1_000, key));
       assertThat(page.items().size()).isBetween(1, MEMBERS - 1);
       page.items().forEach(consumer -> listed.add(consumer.memberId()));
       key = page.nextKey();

@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -121,12 +122,10 @@ class ConsumeTest {
             Set.of(),
             MemberClient.UNKNOWN,
             Optional.empty());
-    assertThat(
-            texts(value(fixture.pollService.poll(oneByteRequest, WaitingClient.ALWAYS_CONNECTED))))
+    assertThat(texts(fixture.pollService.poll(oneByteRequest, WaitingClient.ALWAYS_CONNECTED)))
         .containsExactly("d".repeat(5_000));
     value(fixture.tryCommit(consumerId));
-    assertThat(
-            texts(value(fixture.pollService.poll(oneByteRequest, WaitingClient.ALWAYS_CONNECTED))))
+    assertThat(texts(fixture.pollService.poll(oneByteRequest, WaitingClient.ALWAYS_CONNECTED)))
         .containsExactly("e");
   }
 
@@ -154,7 +153,9 @@ class ConsumeTest {
 
     assertThat(committed.committed()).contains(new CommitResult.Committed(topic, 0, 2));
     var progress =
-        value(fixture.describeOffsets.describe(new OffsetsRequest.OfConsumer(consumerId)))
+        fixture
+            .describeOffsets
+            .describe(new OffsetsRequest.OfConsumer(consumerId))
             .partitions()
             .getFirst();
     assertThat(progress.position()).hasValue(2);
@@ -174,7 +175,7 @@ class ConsumeTest {
     assertThat(texts(second)).containsExactly("b");
     assertThat(texts(repeated)).containsExactly("b");
     var commitRequest = new CommitRequest.UpToCursor(first.consumerId(), first.cursor());
-    assertThat(value(fixture.commitService.commit(commitRequest)).committed())
+    assertThat(fixture.commitService.commit(commitRequest).committed())
         .contains(new CommitResult.Committed(topic, 0, 1));
   }
 
@@ -187,7 +188,9 @@ class ConsumeTest {
     assertThat(error.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
     assertThat(error.attributes()).contains(new ErrorDetail.Field("cursor"));
     assertThat(
-            error(fixture.commitService.commit(new CommitRequest.UpToCursor(consumerId, "?")))
+            errorOf(
+                    () ->
+                        fixture.commitService.commit(new CommitRequest.UpToCursor(consumerId, "?")))
                 .attributes())
         .contains(new ErrorDetail.Field("cursor"));
   }
@@ -258,14 +261,15 @@ class ConsumeTest {
     var reset =
         new CommitRequest.Reset(
             Optional.empty(), group, topic, Optional.of(new StartFrom.Earliest()), List.of());
-    assertThat(error(fixture.commitService.commit(reset)).code()).isEqualTo(ErrorCode.GROUP_ACTIVE);
+    assertThat(errorOf(() -> fixture.commitService.commit(reset)).code())
+        .isEqualTo(ErrorCode.GROUP_ACTIVE);
 
     fixture.nowMs.addAndGet(46_000);
     CommitResult result =
         await()
             .until(
                 () ->
-                    fixture.commitService.commit(reset)
+                    ServiceResult.of(() -> fixture.commitService.commit(reset))
                             instanceof ServiceResult.Ok<CommitResult>(CommitResult commitResult)
                         ? commitResult
                         : null,
@@ -274,9 +278,9 @@ class ConsumeTest {
     assertThat(result.committed()).contains(new CommitResult.Committed(topic, 0, 0));
     assertThat(texts(fixture.poll(Poll.forConsumer(consumerId)))).containsExactly("a", "b");
     assertThat(
-            value(
-                    fixture.describeOffsets.describe(
-                        new OffsetsRequest.OfGroup(Optional.empty(), group, Optional.of(topic))))
+            fixture
+                .describeOffsets
+                .describe(new OffsetsRequest.OfGroup(Optional.empty(), group, Optional.of(topic)))
                 .partitions())
         .hasSize(2);
   }
@@ -307,12 +311,12 @@ class ConsumeTest {
             Optional.empty(),
             ConsumerFixture.DEFAULT_LIMITS,
             Optional.empty());
-    assertThat(value(fixture.fetchService.fetch(requestById)).records()).hasSize(1);
+    assertThat(fixture.fetchService.fetch(requestById).records()).hasSize(1);
 
-    value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic));
+    new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic);
     fixture.deployment.createTopic(topic, 2);
 
-    ServiceError error = error(fixture.fetchService.fetch(requestById));
+    ServiceError error = errorOf(() -> fixture.fetchService.fetch(requestById));
     assertThat(error.code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     assertThat(error.attributes()).contains(new ErrorDetail.Field("topic_id"));
   }
@@ -327,7 +331,7 @@ class ConsumeTest {
       var reset =
           new CommitRequest.Reset(
               Optional.empty(), group, topic, Optional.of(new StartFrom.Latest()), List.of());
-      assertThat(error(fixture.commitService.commit(reset)).code())
+      assertThat(errorOf(() -> fixture.commitService.commit(reset)).code())
           .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
     }
 
@@ -342,7 +346,7 @@ class ConsumeTest {
     fixture.publish(topic, 0, "a", "b", "c");
     PollResult before = fixture.poll(Poll.subscribe(topic));
     value(fixture.tryCommit(before.consumerId()));
-    value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic));
+    new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic);
     fixture.deployment.createTopic(topic, 2);
     fixture.publish(topic, 0, "x");
 
@@ -371,7 +375,7 @@ class ConsumeTest {
         .contains(new ErrorDetail.Field("group"));
     var unknownGroupRequest =
         new OffsetsRequest.OfGroup(Optional.empty(), "nobody", Optional.empty());
-    assertThat(error(fixture.describeOffsets.describe(unknownGroupRequest)).code())
+    assertThat(errorOf(() -> fixture.describeOffsets.describe(unknownGroupRequest)).code())
         .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
   }
 
@@ -414,15 +418,14 @@ class ConsumeTest {
     value(fixture.tryCommit(consumerId));
 
     FetchResult result =
-        value(
-            fixture.fetchService.fetch(
-                TestFetchRequests.of(
-                    Optional.empty(),
-                    Names.CONSUMER_OFFSETS,
-                    0,
-                    Optional.of(0L),
-                    Optional.empty(),
-                    new ReadLimits(100_000, 16 << 20, Duration.ZERO))));
+        fixture.fetchService.fetch(
+            TestFetchRequests.of(
+                Optional.empty(),
+                Names.CONSUMER_OFFSETS,
+                0,
+                Optional.of(0L),
+                Optional.empty(),
+                new ReadLimits(100_000, 16 << 20, Duration.ZERO)));
 
     assertThat(result.records())
         .anySatisfy(
@@ -451,18 +454,22 @@ class ConsumeTest {
 
   private ServiceResult<FetchResult> fetch(
       int partition, Optional<Long> offset, Optional<StartFrom> from, Duration maxWait) {
-    return fixture.fetchService.fetch(
-        TestFetchRequests.of(
-            Optional.empty(),
-            topic,
-            partition,
-            offset,
-            from,
-            ConsumerFixture.limits(500, maxWait)));
+    return ServiceResult.of(
+        () ->
+            fixture.fetchService.fetch(
+                TestFetchRequests.of(
+                    Optional.empty(),
+                    topic,
+                    partition,
+                    offset,
+                    from,
+                    ConsumerFixture.limits(500, maxWait))));
   }
 
   private ServiceResult<CommitResult> commit(long consumerId, PartitionOffset... offsets) {
-    return fixture.commitService.commit(new CommitRequest.Offsets(consumerId, List.of(offsets)));
+    return ServiceResult.of(
+        () ->
+            fixture.commitService.commit(new CommitRequest.Offsets(consumerId, List.of(offsets))));
   }
 
   private static PartitionOffset offset(int partition, long offset) {

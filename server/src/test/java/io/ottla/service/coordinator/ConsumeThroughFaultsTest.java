@@ -88,7 +88,7 @@ class ConsumeThroughFaultsTest {
                       .polls()
                       .isWaiting(Long.toString(consumerId)));
 
-      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
+      new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH);
       for (int partition = 0; partition < 3; partition++) {
         fixture.publish("t", partition, "c" + partition);
       }
@@ -123,10 +123,10 @@ class ConsumeThroughFaultsTest {
       long consumerId = first.consumerId();
       int leader = coordinatorBroker(fixture, first.group());
 
-      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
+      new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH);
 
       var commitRequest = new CommitRequest.UpToCursor(consumerId, first.cursor());
-      assertThat(value(fixture.commitService.commit(commitRequest)).committed()).hasSize(3);
+      assertThat(fixture.commitService.commit(commitRequest).committed()).hasSize(3);
     }
   }
 
@@ -140,12 +140,11 @@ class ConsumeThroughFaultsTest {
       long consumerId = first.consumerId();
       int leader = coordinatorBroker(fixture, first.group());
 
-      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
+      new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH);
 
-      assertThat(
-              value(fixture.describeGroups.describe(Optional.empty(), first.group())).partitions())
+      assertThat(fixture.describeGroups.describe(Optional.empty(), first.group()).partitions())
           .hasSize(3);
-      assertThat(value(fixture.describeConsumers.describe(consumerId)).membership().assignment())
+      assertThat(fixture.describeConsumers.describe(consumerId).membership().assignment())
           .hasSize(3);
     }
   }

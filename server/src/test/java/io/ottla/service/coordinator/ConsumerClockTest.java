@@ -1,7 +1,7 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -103,13 +103,12 @@ class ConsumerClockTest {
               SESSION_TIMEOUT.toMillis(),
               false,
               Optional.empty());
-      value(
-          new Consumers(deployment.deployment(), coordinators)
-              .create(
-                  new Consumers.NewConsumer(
-                      Optional.empty(), Optional.of("g"), settings, MemberClient.UNKNOWN)));
+      new Consumers(deployment.deployment(), coordinators)
+          .create(
+              new Consumers.NewConsumer(
+                  Optional.empty(), Optional.of("g"), settings, MemberClient.UNKNOWN));
       var groups = new DescribeConsumerGroups(deployment.deployment(), coordinators);
-      GroupDescription initialDescription = value(groups.describe(Optional.empty(), "g"));
+      GroupDescription initialDescription = groups.describe(Optional.empty(), "g");
       assertThat(initialDescription.members().getFirst().active()).isTrue();
 
       long yearMs = Duration.ofDays(365).toMillis();
@@ -119,16 +118,14 @@ class ConsumerClockTest {
             .during(OBSERVATION_PERIOD)
             .untilAsserted(
                 () ->
-                    assertThat(value(groups.describe(Optional.empty(), "g")))
+                    assertThat(groups.describe(Optional.empty(), "g"))
                         .usingRecursiveComparison()
                         .ignoringFields("members.lastSeenMs")
                         .isEqualTo(initialDescription));
       }
 
       time.elapsedMs.addAndGet(SESSION_TIMEOUT.toMillis());
-      await()
-          .until(
-              () -> !value(groups.describe(Optional.empty(), "g")).members().getFirst().active());
+      await().until(() -> !groups.describe(Optional.empty(), "g").members().getFirst().active());
     }
   }
 
@@ -142,7 +139,7 @@ class ConsumerClockTest {
       fixture.pausedNanos.addAndGet(Duration.ofMinutes(1).toNanos());
       fixture.nowMs.addAndGet(Duration.ofMinutes(1).toMillis());
 
-      assertThat(error(fixture.deleteGroup.delete(Optional.empty(), "g")).code())
+      assertThat(errorOf(() -> fixture.deleteGroup.delete(Optional.empty(), "g")).code())
           .isEqualTo(ErrorCode.GROUP_ACTIVE);
     }
   }
@@ -160,11 +157,10 @@ class ConsumerClockTest {
               SESSION_TIMEOUT.toMillis(),
               false,
               Optional.empty());
-      value(
-          new Consumers(deployment.deployment(), coordinators)
-              .create(
-                  new Consumers.NewConsumer(
-                      Optional.empty(), Optional.of("g"), settings, MemberClient.UNKNOWN)));
+      new Consumers(deployment.deployment(), coordinators)
+          .create(
+              new Consumers.NewConsumer(
+                  Optional.empty(), Optional.of("g"), settings, MemberClient.UNKNOWN));
       GroupView groupView =
           coordinators
               .runtimeFor(deployment.deployment().clusters().getFirst(), "g")
@@ -186,7 +182,7 @@ class ConsumerClockTest {
     MetadataCommand command =
         new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS);
     var registered =
-        (MetadataResult.ConsumerRegistered) value(cluster.submit(command, HangTimeout.DURATION));
+        (MetadataResult.ConsumerRegistered) cluster.submit(command, HangTimeout.DURATION);
     return registered.consumer().id();
   }
 }

@@ -195,7 +195,7 @@ final class ConsumerFixture implements AutoCloseable {
 
   ServiceResult<PollResult> tryPoll(Poll poll) {
     ServiceResult<PollResult> result =
-        pollService.poll(request(poll), WaitingClient.ALWAYS_CONNECTED);
+        ServiceResult.of(() -> pollService.poll(request(poll), WaitingClient.ALWAYS_CONNECTED));
     if (result instanceof ServiceResult.Ok<PollResult>(PollResult response)) {
       lastCursors.put(response.consumerId(), response.cursor());
     }
@@ -232,19 +232,20 @@ final class ConsumerFixture implements AutoCloseable {
     var settings =
         new ConsumerSettings(
             List.of(topic), new StartFrom.Earliest(), 45_000, false, Optional.empty());
-    return createService.create(
-        new Consumers.NewConsumer(Optional.empty(), group, settings, MemberClient.UNKNOWN));
+    return ServiceResult.of(
+        () ->
+            createService.create(
+                new Consumers.NewConsumer(
+                    Optional.empty(), group, settings, MemberClient.UNKNOWN)));
   }
 
   ServiceResult<CommitResult> tryCommit(long consumerId) {
-    return commitService.commit(new CommitRequest.Position(consumerId));
+    return ServiceResult.of(() -> commitService.commit(new CommitRequest.Position(consumerId)));
   }
 
   /** Returns the committed offset of a partition, or -1 if there is none. */
   long committedOffset(long consumerId, int partition) {
-    return value(describeOffsets.describe(new OffsetsRequest.OfConsumer(consumerId)))
-        .partitions()
-        .stream()
+    return describeOffsets.describe(new OffsetsRequest.OfConsumer(consumerId)).partitions().stream()
         .filter(progress -> progress.partition() == partition)
         .findFirst()
         .orElseThrow()

@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -75,8 +76,7 @@ class ConsumerLifecycleTest {
     fixture.publish(topic, 0, "a");
 
     ConsumerMembership membership = value(fixture.tryCreateConsumer(Optional.of(group), topic));
-    ConsumerDescription description =
-        value(fixture.describeConsumers.describe(membership.consumerId()));
+    ConsumerDescription description = fixture.describeConsumers.describe(membership.consumerId());
 
     assertThat(membership.group()).isEqualTo(group);
     assertThat(membership.assignment()).hasSize(2);
@@ -103,7 +103,7 @@ class ConsumerLifecycleTest {
       var request =
           new Consumers.NewConsumer(
               Optional.empty(), Optional.of("g"), settings, MemberClient.UNKNOWN);
-      id = value(isolated.createService.create(request)).consumerId();
+      id = isolated.createService.create(request).consumerId();
       isolated.publish("t", 0, "first");
     }
     try (ConsumerFixture isolated = ConsumerFixture.open(dataDir.resolve("own"))) {
@@ -119,18 +119,17 @@ class ConsumerLifecycleTest {
   void reassignsPartitionsOfDeletedConsumerImmediately() {
     long leavingId = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
     long remainingId = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
-    assertThat(value(fixture.describeConsumers.describe(remainingId)).membership().assignment())
-        .isEmpty();
+    assertThat(fixture.describeConsumers.describe(remainingId).membership().assignment()).isEmpty();
     assertThat(groupState()).isEqualTo(GroupState.BALANCING);
 
-    value(fixture.deleteService.delete(leavingId));
+    fixture.deleteService.delete(leavingId);
 
-    assertThat(value(fixture.describeConsumers.describe(remainingId)).membership().assignment())
+    assertThat(fixture.describeConsumers.describe(remainingId).membership().assignment())
         .hasSize(2);
     assertThat(groupState()).isEqualTo(GroupState.STABLE);
-    assertThat(error(fixture.deleteService.delete(leavingId)).code())
+    assertThat(errorOf(() -> fixture.deleteService.delete(leavingId)).code())
         .isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
-    assertThat(error(fixture.describeConsumers.describe(leavingId)).code())
+    assertThat(errorOf(() -> fixture.describeConsumers.describe(leavingId)).code())
         .isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
   }
 
@@ -142,7 +141,7 @@ class ConsumerLifecycleTest {
             () -> fixture.tryPoll(Poll.forConsumer(id).withLimits(10, LONG_WAIT)));
     await().until(() -> hasPendingPoll(id));
 
-    value(fixture.deleteService.delete(id));
+    fixture.deleteService.delete(id);
 
     assertThat(error(pendingPoll.get()).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
   }
@@ -150,23 +149,20 @@ class ConsumerLifecycleTest {
   @Test
   void deletesConsumerThatIsNotGroupMember() {
     long neverJoinedId =
-        value(
-                ConsumerRegistration.register(
-                    cluster(), Optional.of(group), AuthorizationContext.UNLIMITED))
+        ConsumerRegistration.register(cluster(), Optional.of(group), AuthorizationContext.UNLIMITED)
             .consumer()
             .id();
     long departedId = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
     var leave = new GroupRequest.Leave(group, Long.toString(departedId));
-    value(
-        fixture
-            .coordinators
-            .runtimeFor(cluster(), group)
-            .decide(s -> s.http().leave(leave, s.topics())));
-    assertThat(value(fixture.describeConsumers.describe(neverJoinedId)).settings()).isEmpty();
-    assertThat(value(fixture.describeConsumers.describe(departedId)).active()).isFalse();
+    fixture
+        .coordinators
+        .runtimeFor(cluster(), group)
+        .decide(s -> s.http().leave(leave, s.topics()));
+    assertThat(fixture.describeConsumers.describe(neverJoinedId).settings()).isEmpty();
+    assertThat(fixture.describeConsumers.describe(departedId).active()).isFalse();
 
-    assertThat(value(fixture.deleteService.delete(neverJoinedId))).isEqualTo(Done.DONE);
-    assertThat(value(fixture.deleteService.delete(departedId))).isEqualTo(Done.DONE);
+    fixture.deleteService.delete(neverJoinedId);
+    fixture.deleteService.delete(departedId);
 
     assertThat(cluster().view().consumer(neverJoinedId)).isEmpty();
     assertThat(cluster().view().consumer(departedId)).isEmpty();
@@ -196,12 +192,11 @@ class ConsumerLifecycleTest {
     long id = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
     fixture.poll(Poll.forConsumer(id));
 
-    var latest = value(fixture.seekService.seek(new SeekRequest.To(id, new StartFrom.Latest())));
+    var latest = fixture.seekService.seek(new SeekRequest.To(id, new StartFrom.Latest()));
     assertThat(texts(fixture.poll(Poll.forConsumer(id)))).isEmpty();
-    var earliest =
-        value(fixture.seekService.seek(new SeekRequest.To(id, new StartFrom.Earliest())));
+    var earliest = fixture.seekService.seek(new SeekRequest.To(id, new StartFrom.Earliest()));
     assertThat(texts(fixture.poll(Poll.forConsumer(id)))).containsExactlyInAnyOrder("a", "b", "c");
-    var byTimestamp = value(fixture.seekService.seek(new SeekRequest.To(id, new StartFrom.At(1))));
+    var byTimestamp = fixture.seekService.seek(new SeekRequest.To(id, new StartFrom.At(1)));
 
     assertThat(latest.positions())
         .containsExactly(
@@ -231,14 +226,14 @@ class ConsumerLifecycleTest {
   void heartbeatExtendsSessionAndRejoinsExpiredMember() {
     long id = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
     fixture.nowMs.addAndGet(40_000);
-    value(fixture.heartbeatService.heartbeat(id));
+    fixture.heartbeatService.heartbeat(id);
     fixture.nowMs.addAndGet(40_000);
     fixture.coordinators.tick(/* hasChanged= */ true);
-    assertThat(value(fixture.heartbeatService.heartbeat(id)).generation()).isEqualTo(1);
+    assertThat(fixture.heartbeatService.heartbeat(id).generation()).isEqualTo(1);
 
     fixture.nowMs.addAndGet(46_000);
     await().until(() -> groupState() == GroupState.EMPTY);
-    ConsumerMembership rejoined = value(fixture.heartbeatService.heartbeat(id));
+    ConsumerMembership rejoined = fixture.heartbeatService.heartbeat(id);
 
     assertThat(rejoined.assignment()).hasSize(2);
     assertThat(groupState()).isEqualTo(GroupState.STABLE);
@@ -249,11 +244,10 @@ class ConsumerLifecycleTest {
     long member = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
     var registered =
         (MetadataResult.ConsumerRegistered)
-            value(
-                cluster()
-                    .submit(
-                        new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS),
-                        HangTimeout.DURATION));
+            cluster()
+                .submit(
+                    new MetadataCommand.RegisterConsumer(Optional.empty(), Owner.ANONYMOUS),
+                    HangTimeout.DURATION);
     long orphanId = registered.consumer().id();
     fixture.coordinators.deleteOrphanConsumers();
     assertThat(cluster().view().consumer(orphanId)).isPresent();
@@ -280,10 +274,10 @@ class ConsumerLifecycleTest {
     value(deleteGroup()); // Succeeds without waiting for the next coordinator tick.
 
     assertThat(error(deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
-    assertThat(error(fixture.describeGroups.describe(Optional.empty(), group)).code())
+    assertThat(errorOf(() -> fixture.describeGroups.describe(Optional.empty(), group)).code())
         .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
     assertThat(cluster().view().consumer(id)).isEmpty();
-    assertThat(value(fixture.describeGroups.list(Optional.empty(), GroupFilter.ALL)))
+    assertThat(fixture.describeGroups.list(Optional.empty(), GroupFilter.ALL))
         .noneMatch(summary -> summary.group().equals(group));
   }
 
@@ -294,7 +288,7 @@ class ConsumerLifecycleTest {
     fixture.poll(Poll.forConsumer(id).withLimits(2, Duration.ZERO));
     value(fixture.tryCommit(id));
 
-    GroupDescription description = value(fixture.describeGroups.describe(Optional.empty(), group));
+    GroupDescription description = fixture.describeGroups.describe(Optional.empty(), group);
 
     assertThat(description.summary())
         .isEqualTo(new GroupDescription.Summary(group, "c1", GroupState.STABLE, 1, 1));
@@ -305,21 +299,22 @@ class ConsumerLifecycleTest {
     assertThat(description.partitions().getFirst().progress().committed()).hasValue(2);
     assertThat(description.lag()).isEqualTo(1);
     assertThat(description.offsetsPartition()).isZero();
-    assertThat(value(fixture.describeGroups.list(Optional.of("c1"), GroupFilter.ALL)))
+    assertThat(fixture.describeGroups.list(Optional.of("c1"), GroupFilter.ALL))
         .contains(description.summary());
   }
 
   private GroupState groupState() {
-    return value(fixture.describeGroups.describe(Optional.empty(), group)).summary().state();
+    return fixture.describeGroups.describe(Optional.empty(), group).summary().state();
   }
 
   private ServiceResult<Done> deleteGroup() {
-    return fixture.deleteGroup.delete(Optional.empty(), group);
+    return ServiceResult.ofVoid(() -> fixture.deleteGroup.delete(Optional.empty(), group));
   }
 
   private static ServiceResult<SeekResult> seek(long id, int partition, long offset) {
     var target = new PartitionOffset(Optional.empty(), partition, offset, Optional.empty());
-    return fixture.seekService.seek(new SeekRequest.Offsets(id, List.of(target)));
+    return ServiceResult.of(
+        () -> fixture.seekService.seek(new SeekRequest.Offsets(id, List.of(target))));
   }
 
   private boolean hasPendingPoll(long id) {

@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -79,9 +80,8 @@ class CoordinatorLeaderChangeTest {
   void opensStream() {
     failEachLeaderLookup(
         () ->
-            value(
-                fixture.streamService.open(
-                    ConsumerFixture.request(Poll.subscribe("t").withManualCommit()))),
+            fixture.streamService.open(
+                ConsumerFixture.request(Poll.subscribe("t").withManualCommit())),
         (EventStream stream) -> {
           try (stream) {
             assertThat(stream.consumerId()).isPresent();
@@ -98,7 +98,7 @@ class CoordinatorLeaderChangeTest {
             Optional.empty(), Optional.empty(), settings, MemberClient.UNKNOWN);
 
     failEachLeaderLookup(
-        () -> value(fixture.createService.create(request)),
+        () -> fixture.createService.create(request),
         membership -> assertThat(fixture.committedOffset(membership.consumerId(), 0)).isEqualTo(2));
   }
 
@@ -125,7 +125,10 @@ class CoordinatorLeaderChangeTest {
         };
 
     var error =
-        error(fixture.pollService.poll(ConsumerFixture.request(longPoll), loseLeaderWhileWaiting));
+        errorOf(
+            () ->
+                fixture.pollService.poll(
+                    ConsumerFixture.request(longPoll), loseLeaderWhileWaiting));
 
     assertThat(error.code()).isEqualTo(ErrorCode.NO_LEADER);
     assertThat(texts(fixture.poll(fixture.nextPoll(id)))).containsExactly("c");

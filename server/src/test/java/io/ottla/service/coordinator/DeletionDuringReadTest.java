@@ -1,7 +1,6 @@
 package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -61,7 +60,7 @@ class DeletionDuringReadTest {
 
   private static ServiceResult<Chunk> next(EventStream stream) {
     try {
-      return stream.next(LONG_WAIT);
+      return ServiceResult.of(() -> stream.next(LONG_WAIT));
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
@@ -70,9 +69,9 @@ class DeletionDuringReadTest {
   /** One blocked read of each kind: consumer stream, partition stream, poll and fetch. */
   private final class PendingReads implements AutoCloseable {
     private final EventStream stream =
-        value(fixture.streamService.open(ConsumerFixture.request(Poll.subscribe("t"))));
+        fixture.streamService.open(ConsumerFixture.request(Poll.subscribe("t")));
     private final EventStream partitionStream =
-        value(fixture.streamService.open(fetchRequest(Duration.ZERO)));
+        fixture.streamService.open(fetchRequest(Duration.ZERO));
     private final long consumerId = fixture.poll(Poll.subscribe("t")).consumerId();
     private final CompletableFuture<ServiceResult<Chunk>> streamResult =
         ConsumerFixture.runAsync(() -> next(stream));
@@ -82,7 +81,8 @@ class DeletionDuringReadTest {
         ConsumerFixture.runAsync(
             () -> fixture.tryPoll(Poll.forConsumer(consumerId).withLimits(10, LONG_WAIT)));
     private final CompletableFuture<ServiceResult<FetchResult>> fetchResult =
-        ConsumerFixture.runAsync(() -> fixture.fetchService.fetch(fetchRequest(LONG_WAIT)));
+        ConsumerFixture.runAsync(
+            () -> ServiceResult.of(() -> fixture.fetchService.fetch(fetchRequest(LONG_WAIT))));
 
     private void awaitPollWaiting() {
       var cluster = fixture.deployment.deployment().clusters().getFirst();
@@ -110,7 +110,7 @@ class DeletionDuringReadTest {
     try (PendingReads reads = new PendingReads()) {
       reads.awaitPollWaiting();
 
-      value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t"));
+      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t");
 
       reads.assertAllFailWith(ErrorCode.TOPIC_NOT_FOUND);
     }
@@ -129,7 +129,7 @@ class DeletionDuringReadTest {
       fixture.coordinators.expireSessions(
           directory.clusters().getFirst(), "consumer-" + reads.consumerId);
 
-      value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t"));
+      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t");
 
       reads.assertAllFailWith(ErrorCode.TOPIC_NOT_FOUND);
     }
@@ -142,17 +142,17 @@ class DeletionDuringReadTest {
   private record AlwaysIdleDirectory(TopicResolver delegate, IdleTracker idleTracker)
       implements TopicResolver {
     @Override
-    public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
+    public ServingCluster cluster(Optional<String> cluster) {
       return delegate.cluster(cluster);
     }
 
     @Override
-    public ServiceResult<TopicRef> topic(Optional<String> cluster, String topic) {
+    public TopicRef topic(Optional<String> cluster, String topic) {
       return delegate.topic(cluster, topic);
     }
 
     @Override
-    public ServiceResult<TopicRef> topicAmong(Predicate<String> clusterFilter, String topic) {
+    public TopicRef topicAmong(Predicate<String> clusterFilter, String topic) {
       return delegate.topicAmong(clusterFilter, topic);
     }
 
@@ -172,7 +172,7 @@ class DeletionDuringReadTest {
     try (PendingReads reads = new PendingReads()) {
       reads.awaitPollWaiting();
 
-      value(new Clusters(fixture.deployment.deployment()).delete("c1", false));
+      new Clusters(fixture.deployment.deployment()).delete("c1", false);
 
       reads.assertAllFailWith(ErrorCode.CLUSTER_NOT_FOUND);
     }
@@ -181,9 +181,9 @@ class DeletionDuringReadTest {
   @Test
   void topicDeletionFailsStreamOfMemberWithoutPartitions() {
     PollRequest request = ConsumerFixture.request(Poll.subscribe("t").withGroup("g"));
-    try (EventStream assignedStream = value(fixture.streamService.open(request));
-        EventStream unassignedStream = value(fixture.streamService.open(request))) {
-      value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t"));
+    try (EventStream assignedStream = fixture.streamService.open(request);
+        EventStream unassignedStream = fixture.streamService.open(request)) {
+      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t");
       fixture.deployment.createTopic("t", 1);
 
       assertThat(error(next(unassignedStream)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
@@ -195,13 +195,12 @@ class DeletionDuringReadTest {
   void streamsFailEvenIfTopicIsRecreatedImmediately() throws Exception {
     fixture.publish("t", 0, "a", "b");
     try (EventStream stream =
-            value(fixture.streamService.open(ConsumerFixture.request(Poll.subscribe("t"))));
-        EventStream partitionStream =
-            value(fixture.streamService.open(fetchRequest(Duration.ZERO)))) {
-      assertThat(value(stream.next(LONG_WAIT)).isEmpty()).isFalse();
-      assertThat(value(partitionStream.next(LONG_WAIT)).isEmpty()).isFalse();
+            fixture.streamService.open(ConsumerFixture.request(Poll.subscribe("t")));
+        EventStream partitionStream = fixture.streamService.open(fetchRequest(Duration.ZERO))) {
+      assertThat(stream.next(LONG_WAIT).isEmpty()).isFalse();
+      assertThat(partitionStream.next(LONG_WAIT).isEmpty()).isFalse();
 
-      value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t"));
+      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t");
       fixture.deployment.createTopic("t", 1);
       fixture.publish("t", 0, "x");
 

@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription;
 import io.ottla.service.consumer.poll.PollRequest;
@@ -93,18 +94,18 @@ class DisconnectedConsumersTest {
   void streamDoesNotCommitEventsThatClientHasNotRead() throws Exception {
     fixture.publish(topic, 0, "a", "b");
     FakeStreamReader reader = new FakeStreamReader();
-    try (EventStream stream = value(fixture.streamService.open(withFastAutoCommit(groupPoll)))) {
+    try (EventStream stream = fixture.streamService.open(withFastAutoCommit(groupPoll))) {
       long id = stream.consumerId().orElseThrow();
       stream.attachReader(reader);
-      assertThat(value(stream.next(LONG_WAIT)).isEmpty()).isFalse();
+      assertThat(stream.next(LONG_WAIT).isEmpty()).isFalse();
       reader.sentBytes.set(100);
       for (int i = 0; i < 20; i++) {
-        value(stream.next(SHORT_WAIT));
+        stream.next(SHORT_WAIT);
       }
       assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
 
       fixture.publish(topic, 0, "c");
-      assertThat(value(stream.next(LONG_WAIT)).isEmpty()).isFalse();
+      assertThat(stream.next(LONG_WAIT).isEmpty()).isFalse();
       reader.sentBytes.set(150);
       reader.readBytes.set(100);
       await().until(() -> nextChunkIsEmpty(stream) && fixture.committedOffset(id, 0) == 2);
@@ -126,15 +127,15 @@ class DisconnectedConsumersTest {
   }
 
   private static boolean nextChunkIsEmpty(EventStream stream) throws InterruptedException {
-    Chunk chunk = value(stream.next(SHORT_WAIT));
+    Chunk chunk = stream.next(SHORT_WAIT);
     return chunk.isEmpty();
   }
 
   /** A reloaded browser page must not have to wait for its previous session to time out. */
   @Test
   void memberOfClosedStreamLosesPartitionsWithinSeconds() throws Exception {
-    try (EventStream stream = value(fixture.streamService.open(withFastAutoCommit(groupPoll)))) {
-      value(stream.next(SHORT_WAIT));
+    try (EventStream stream = fixture.streamService.open(withFastAutoCommit(groupPoll))) {
+      stream.next(SHORT_WAIT);
     }
     long successorId = fixture.poll(groupPoll).consumerId();
     assertThat(fixture.poll(Poll.forConsumer(successorId)).assignment()).isEmpty();
@@ -149,9 +150,9 @@ class DisconnectedConsumersTest {
     fixture.publish(topic, 0, "a", "b", "c");
     String cursor;
     long id;
-    try (EventStream stream = value(fixture.streamService.open(withFastAutoCommit(groupPoll)))) {
+    try (EventStream stream = fixture.streamService.open(withFastAutoCommit(groupPoll))) {
       id = stream.consumerId().orElseThrow();
-      Chunk chunk = value(stream.next(LONG_WAIT));
+      Chunk chunk = stream.next(LONG_WAIT);
       cursor = new String(chunk.ids().after(0, 2), US_ASCII);
     }
     fixture.nowMs.addAndGet(4_000);
@@ -169,9 +170,11 @@ class DisconnectedConsumersTest {
     var pendingPoll =
         ConsumerFixture.runAsync(
             () ->
-                fixture.pollService.poll(
-                    ConsumerFixture.request(Poll.forConsumer(id).withLimits(10, LONG_WAIT)),
-                    onDisconnect::complete));
+                ServiceResult.of(
+                    () ->
+                        fixture.pollService.poll(
+                            ConsumerFixture.request(Poll.forConsumer(id).withLimits(10, LONG_WAIT)),
+                            onDisconnect::complete)));
     onDisconnect.join().run();
 
     assertThat(error(pendingPoll.join()).detail()).contains("the client has disconnected");
@@ -187,16 +190,18 @@ class DisconnectedConsumersTest {
     var pendingPoll =
         ConsumerFixture.runAsync(
             () ->
-                fixture.pollService.poll(
-                    ConsumerFixture.request(groupPoll.withLimits(10, LONG_WAIT)),
-                    onDisconnect::complete));
+                ServiceResult.of(
+                    () ->
+                        fixture.pollService.poll(
+                            ConsumerFixture.request(groupPoll.withLimits(10, LONG_WAIT)),
+                            onDisconnect::complete)));
     onDisconnect.join().run();
     error(pendingPoll.join());
 
     String group = groupPoll.group().orElseThrow();
     await()
         .until(
-            () -> value(fixture.describeGroups.describe(Optional.empty(), group)).members(),
+            () -> fixture.describeGroups.describe(Optional.empty(), group).members(),
             List::isEmpty);
   }
 
@@ -209,13 +214,13 @@ class DisconnectedConsumersTest {
     fixture.nowMs.addAndGet(46_000);
 
     await().until(() -> !usedGroups().contains("consumer-" + consumerId));
-    assertThat(value(fixture.describeGroups.list(Optional.empty(), GroupFilter.IN_USE)))
+    assertThat(fixture.describeGroups.list(Optional.empty(), GroupFilter.IN_USE))
         .anySatisfy(
             group -> {
               assertThat(group.group()).isEqualTo(groupPoll.group().orElseThrow());
               assertThat(group.members()).isZero();
             });
-    assertThat(value(fixture.describeGroups.list(Optional.empty(), GroupFilter.ALL)))
+    assertThat(fixture.describeGroups.list(Optional.empty(), GroupFilter.ALL))
         .anyMatch(group -> group.group().equals("consumer-" + consumerId));
   }
 
@@ -230,13 +235,13 @@ class DisconnectedConsumersTest {
 
     await()
         .until(
-            () -> value(fixture.describeGroups.describe(Optional.empty(), group)).summary(),
+            () -> fixture.describeGroups.describe(Optional.empty(), group).summary(),
             summary -> summary.members() == 0);
     assertThat(usedGroups()).contains(group);
   }
 
   private static List<String> usedGroups() {
-    return value(fixture.describeGroups.list(Optional.empty(), GroupFilter.IN_USE)).stream()
+    return fixture.describeGroups.list(Optional.empty(), GroupFilter.IN_USE).stream()
         .map(GroupDescription.Summary::group)
         .toList();
   }

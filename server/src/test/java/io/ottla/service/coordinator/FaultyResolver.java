@@ -9,7 +9,6 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
@@ -242,27 +241,25 @@ final class FaultyResolver implements TopicResolver, AutoCloseable {
     }
 
     @Override
-    public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
+    public MetadataResult submit(MetadataCommand command, Duration timeout) {
       nextFault.compareAndSet(Fault.LOSE_LEADERSHIP, Fault.REMOTE_LEADER);
       return delegate.submit(command, timeout);
     }
   }
 
   @Override
-  public ServiceResult<ServingCluster> cluster(Optional<String> name) {
-    return ServiceResult.ok(cluster);
+  public ServingCluster cluster(Optional<String> name) {
+    return cluster;
   }
 
   @Override
-  public ServiceResult<TopicRef> topic(Optional<String> name, String topic) {
-    return deployment
-        .deployment()
-        .topic(name, topic)
-        .then(topicRef -> ServiceResult.ok(new TopicRef(cluster, topicRef.topic())));
+  public TopicRef topic(Optional<String> name, String topic) {
+    TopicResolver.TopicRef topicRef = deployment.deployment().topic(name, topic);
+    return new TopicRef(cluster, topicRef.topic());
   }
 
   @Override
-  public ServiceResult<TopicRef> topicAmong(Predicate<String> clusterFilter, String topic) {
+  public TopicRef topicAmong(Predicate<String> clusterFilter, String topic) {
     return topic(Optional.empty(), topic);
   }
 

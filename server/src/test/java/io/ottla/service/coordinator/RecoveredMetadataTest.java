@@ -165,7 +165,7 @@ class RecoveredMetadataTest {
       var coordinatorGroup = cluster(fixture).dataGroup(GroupCoordinators.dataGroupOf("g", 3));
       var groups = TestDeployment.awaitLeaderReplica(coordinatorGroup).groups();
       assertThat(groups.group("g").orElseThrow().offsets()).isNotEmpty();
-      value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), quarantinedName));
+      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), quarantinedName);
     }
     assertThat(report).anyMatch(line -> line.contains("quarantined-"));
   }
@@ -218,7 +218,7 @@ class RecoveredMetadataTest {
     try (ConsumerFixture fixture = open()) {
       id = topic(fixture, "t").id();
       fixture.publish("t", 0, "deleted");
-      value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t"));
+      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t");
       crashAndCorruptEntry(fixture, "delete_topic");
     }
     value(recover(disk, dataDir));
@@ -239,7 +239,7 @@ class RecoveredMetadataTest {
     }
     disk.deleteTree(broker);
     try (var recovery = OfflineRecovery.open(List.of(dataDir), disk, InstantSource.system())) {
-      value(recovery.adopt("c1", 1, staleCopy, true));
+      recovery.adopt("c1", 1, staleCopy, true);
     }
 
     try (ConsumerFixture fixture = open()) {
@@ -356,7 +356,7 @@ class RecoveredMetadataTest {
           .until(() -> findJournalContaining(id, LAST_ENTRY_MARKER).isPresent());
     }
     for (int broker = 1; broker <= brokers; broker++) {
-      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
+      new Clusters(fixture.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH);
     }
     for (int broker = 1; broker <= brokers; broker++) {
       Path journal = findJournalContaining(broker, text).orElseThrow();
@@ -379,7 +379,7 @@ class RecoveredMetadataTest {
 
   private static ServiceResult<List<String>> recover(Disk disk, Path dataDir) throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(dataDir), disk, InstantSource.system())) {
-      return recovery.recoverGroup("c1", 0, OptionalInt.of(1), true);
+      return ServiceResult.of(() -> recovery.recoverGroup("c1", 0, OptionalInt.of(1), true));
     }
   }
 
@@ -420,16 +420,18 @@ class RecoveredMetadataTest {
   }
 
   private static void submit(ConsumerFixture fixture, MetadataCommand command) {
-    value(cluster(fixture).submit(command, HangTimeout.DURATION));
+    cluster(fixture).submit(command, HangTimeout.DURATION);
   }
 
   private static long allocateProducerId(ConsumerFixture fixture) {
-    return value(new AllocateProducerId(fixture.deployment.deployment()).allocate("c1"));
+    return new AllocateProducerId(fixture.deployment.deployment()).allocate("c1");
   }
 
   private static ServiceResult<Long> registerHttpProducer(ConsumerFixture fixture) {
-    return new RegisterProducer(fixture.deployment.deployment())
-        .register(Optional.empty(), "p")
+    return ServiceResult.of(
+            () ->
+                new RegisterProducer(fixture.deployment.deployment())
+                    .register(Optional.empty(), "p"))
         .then(producer -> ServiceResult.ok(producer.id()));
   }
 

@@ -130,7 +130,7 @@ class RecoveredPartitionTest {
   private void recoverOffline() throws IOException {
     try (var recovery =
         OfflineRecovery.open(List.of(dataDir), new SystemDisk(), InstantSource.system())) {
-      value(recovery.recoverAllGroups("c1", OptionalInt.of(1), true));
+      recovery.recoverAllGroups("c1", OptionalInt.of(1), true);
     }
   }
 
@@ -148,7 +148,7 @@ class RecoveredPartitionTest {
     }
     try (var recovery =
         OfflineRecovery.open(List.of(dataDir), new SystemDisk(), InstantSource.system())) {
-      value(recovery.recoverAllGroups("c1", OptionalInt.of(1), true));
+      recovery.recoverAllGroups("c1", OptionalInt.of(1), true);
     }
 
     try (TestDeployment deployment = TestDeployment.openWithoutCheckpoints(dataDir);
@@ -244,7 +244,7 @@ class RecoveredPartitionTest {
           .until(() -> findJournalContaining(brokerId, lastText).isPresent());
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
-      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
+      new Clusters(fixture.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH);
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
       corruptJournal(broker, corruptText);

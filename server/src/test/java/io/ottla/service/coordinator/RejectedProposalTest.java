@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -77,7 +78,7 @@ class RejectedProposalTest {
       var commitRequest = new CommitRequest.UpToCursor(id, first.cursor());
       for (Fault fault : List.of(Fault.LOST, Fault.LOST_BUT_APPLIED)) {
         directory.injectFault(fault);
-        assertThat(error(fixture.commitService.commit(commitRequest)).code())
+        assertThat(errorOf(() -> fixture.commitService.commit(commitRequest)).code())
             .isEqualTo(ErrorCode.COORDINATOR_CHANGED);
         await().until(() -> fixture.tryPoll(Poll.forConsumer(id)) instanceof ServiceResult.Ok<?>);
         assertThat(fixture.committedOffset(id, 0)).isEqualTo(fault == Fault.LOST ? -1 : 2);
@@ -119,7 +120,7 @@ class RejectedProposalTest {
 
       var cluster = directory.deployment().deployment().clusters().getFirst();
       await().until(() -> cluster.view().consumers().isEmpty());
-      assertThat(value(fixture.describeGroups.list(Optional.empty(), GroupFilter.ALL))).isEmpty();
+      assertThat(fixture.describeGroups.list(Optional.empty(), GroupFilter.ALL)).isEmpty();
     }
   }
 
@@ -131,7 +132,8 @@ class RejectedProposalTest {
       long id = fixture.poll(Poll.subscribe("t").withManualCommit()).consumerId();
 
       directory.injectFault(Fault.REJECT_ALL);
-      assertThat(error(fixture.deleteService.delete(id)).code()).isEqualTo(ErrorCode.NO_LEADER);
+      assertThat(errorOf(() -> fixture.deleteService.delete(id)).code())
+          .isEqualTo(ErrorCode.NO_LEADER);
       directory.injectFault(Fault.NONE);
 
       value(fixture.tryCommit(id));
@@ -148,7 +150,8 @@ class RejectedProposalTest {
 
       directory.injectFault(Fault.LOSE_LEADERSHIP);
 
-      assertThat(fixture.deleteService.delete(id)).isInstanceOf(ServiceResult.Ok.class);
+      assertThat(ServiceResult.ofVoid(() -> fixture.deleteService.delete(id)))
+          .isInstanceOf(ServiceResult.Ok.class);
       assertThat(directory.clusters().getFirst().view().consumers()).isEmpty();
     }
   }
@@ -160,8 +163,8 @@ class RejectedProposalTest {
       directory.deployment().createTopic("u", 1);
       fixture.publish("t", 0, "a");
       Poll first = Poll.subscribe("t").withManualCommit();
-      try (EventStream stream = value(fixture.streamService.open(ConsumerFixture.request(first)))) {
-        value(stream.next(HangTimeout.DURATION));
+      try (EventStream stream = fixture.streamService.open(ConsumerFixture.request(first))) {
+        stream.next(HangTimeout.DURATION);
         var otherTopicPoll =
             new Poll(
                 Optional.of("u"),
@@ -177,7 +180,7 @@ class RejectedProposalTest {
         directory.injectFault(Fault.NONE);
 
         fixture.publish("t", 0, "b");
-        var chunk = value(stream.next(HangTimeout.DURATION));
+        var chunk = stream.next(HangTimeout.DURATION);
         assertThat(
                 chunk.records().stream()
                     .flatMap(records -> records.records().stream())

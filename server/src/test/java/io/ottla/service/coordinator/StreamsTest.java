@@ -3,6 +3,7 @@ package io.ottla.service.coordinator;
 import static io.ottla.cluster.runtime.TestDeployment.awaitLeader;
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -76,7 +77,7 @@ class StreamsTest {
     fixture.publish("two", 1, "b");
     Optional<String> group = Optional.of("two");
     long first = value(fixture.tryCreateConsumer(group, "two")).consumerId();
-    ConsumerRef consumer = value(new ConsumerLookup(fixture.deployment.deployment()).find(first));
+    ConsumerRef consumer = new ConsumerLookup(fixture.deployment.deployment()).find(first);
     CoordinatorRuntime runtime = fixture.coordinators.runtimeFor(consumer.cluster(), "two");
     var poll =
         new GroupRequest.Poll(
@@ -91,24 +92,23 @@ class StreamsTest {
             MemberClient.UNKNOWN);
     List<String> delivered = new ArrayList<>();
     try (MemberPoll memberPoll =
-        value(
-            MemberPoll.begin(
-                consumer,
-                runtime,
-                new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)),
-                poll,
-                ConsumerFixture.DEFAULT_LIMITS))) {
+        MemberPoll.begin(
+            consumer,
+            runtime,
+            new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)),
+            poll,
+            ConsumerFixture.DEFAULT_LIMITS)) {
       assertThat(memberPoll.fetch()).isTrue();
       long second = value(fixture.tryCreateConsumer(group, "two")).consumerId();
-      delivered.addAll(ConsumerFixture.texts(value(memberPoll.deliver()).result()));
+      delivered.addAll(ConsumerFixture.texts(memberPoll.deliver().result()));
       assertThat(delivered).hasSize(1);
-      value(fixture.deleteService.delete(second));
+      fixture.deleteService.delete(second);
       assertThat(memberPoll.status()).isEqualTo(PollStatus.CURRENT);
 
       fixture.publish("two", 0, "c");
       fixture.publish("two", 1, "d");
       assertThat(memberPoll.fetch()).isTrue();
-      delivered.addAll(ConsumerFixture.texts(value(memberPoll.deliver()).result()));
+      delivered.addAll(ConsumerFixture.texts(memberPoll.deliver().result()));
     }
 
     assertThat(delivered).containsExactlyInAnyOrder("a", "b", "c", "d");
@@ -118,7 +118,7 @@ class StreamsTest {
   @Test
   void abandonedStreamDoesNotSupersedeNewerPoll() {
     long id = value(fixture.tryCreateConsumer(Optional.of(topic), topic)).consumerId();
-    ConsumerRef consumer = value(new ConsumerLookup(fixture.deployment.deployment()).find(id));
+    ConsumerRef consumer = new ConsumerLookup(fixture.deployment.deployment()).find(id);
     CoordinatorRuntime runtime = fixture.coordinators.runtimeFor(consumer.cluster(), topic);
     var request =
         new GroupRequest.Poll(
@@ -134,9 +134,9 @@ class StreamsTest {
     var reader = new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT));
     var limits = ConsumerFixture.DEFAULT_LIMITS;
 
-    try (MemberPoll stream = value(MemberPoll.begin(consumer, runtime, reader, request, limits));
-        MemberPoll newer = value(MemberPoll.begin(consumer, runtime, reader, request, limits))) {
-      ServiceResult<MemberPoll> next = stream.beginNext(request);
+    try (MemberPoll stream = MemberPoll.begin(consumer, runtime, reader, request, limits);
+        MemberPoll newer = MemberPoll.begin(consumer, runtime, reader, request, limits)) {
+      ServiceResult<MemberPoll> next = ServiceResult.of(() -> stream.beginNext(request));
 
       assertThat(newer.status()).isEqualTo(PollStatus.CURRENT);
       assertThat(error(next).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
@@ -175,7 +175,7 @@ class StreamsTest {
   private static List<String> read(EventStream stream, int count) throws InterruptedException {
     List<String> texts = new ArrayList<>();
     while (texts.size() < count) {
-      texts.addAll(texts(value(stream.next(LONG_WAIT))));
+      texts.addAll(texts(stream.next(LONG_WAIT)));
     }
     return texts;
   }
@@ -188,22 +188,21 @@ class StreamsTest {
       isolated.publish("t", 0, "a0");
       isolated.publish("t", 1, "a1");
       PollRequest subscribe = request(Poll.subscribe("t"), false);
-      try (EventStream stream = value(isolated.streamService.open(subscribe))) {
+      try (EventStream stream = isolated.streamService.open(subscribe)) {
         assertThat(read(stream, 2)).containsExactlyInAnyOrder("a0", "a1");
         long id = stream.consumerId().orElseThrow();
         ServingCluster cluster = isolated.deployment.deployment().clusters().getFirst();
         int coordinatorGroup = GroupCoordinators.dataGroupOf("consumer-" + id, 3);
         int leader = awaitLeader(cluster.dataGroup(coordinatorGroup));
 
-        value(
-            new Clusters(isolated.deployment.deployment())
-                .stopBroker("c1", leader, Clusters.StopMode.CRASH));
+        new Clusters(isolated.deployment.deployment())
+            .stopBroker("c1", leader, Clusters.StopMode.CRASH);
         isolated.publish("t", 0, "b0");
         isolated.publish("t", 1, "b1");
         isolated.publish("t", 2, "b2");
 
         assertThat(read(stream, 3)).containsExactlyInAnyOrder("b0", "b1", "b2");
-        assertThat(texts(value(stream.next(SHORT_WAIT)))).isEmpty();
+        assertThat(texts(stream.next(SHORT_WAIT))).isEmpty();
       }
     }
   }
@@ -211,8 +210,7 @@ class StreamsTest {
   @Test
   void autoCommitsOnlyEventsAlreadySent() throws Exception {
     fixture.publish(topic, 0, "a", "b");
-    try (EventStream stream =
-        value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
+    try (EventStream stream = fixture.streamService.open(request(Poll.subscribe(topic), true))) {
       assertThat(read(stream, 2)).hasSize(2);
       long id = stream.consumerId().orElseThrow();
       assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
@@ -220,7 +218,7 @@ class StreamsTest {
       await()
           .until(
               () -> {
-                value(stream.next(SHORT_WAIT));
+                stream.next(SHORT_WAIT);
                 return fixture.committedOffset(id, 0) == 2;
               });
       fixture.publish(topic, 0, "c");
@@ -231,11 +229,10 @@ class StreamsTest {
 
   @Test
   void commitsNothingBeforeFirstEvent() throws Exception {
-    try (EventStream stream =
-        value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
+    try (EventStream stream = fixture.streamService.open(request(Poll.subscribe(topic), true))) {
       long id = stream.consumerId().orElseThrow();
       for (int i = 0; i < 10; i++) {
-        assertThat(value(stream.next(SHORT_WAIT)).isEmpty()).isTrue();
+        assertThat(stream.next(SHORT_WAIT).isEmpty()).isTrue();
       }
 
       assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
@@ -245,12 +242,11 @@ class StreamsTest {
   @Test
   void commitsOnlyExplicitlyWhenAutoCommitIsDisabled() throws Exception {
     fixture.publish(topic, 0, "a", "b");
-    try (EventStream stream =
-        value(fixture.streamService.open(request(Poll.subscribe(topic), false)))) {
+    try (EventStream stream = fixture.streamService.open(request(Poll.subscribe(topic), false))) {
       read(stream, 2);
       long id = stream.consumerId().orElseThrow();
       for (int i = 0; i < 5; i++) {
-        value(stream.next(SHORT_WAIT));
+        stream.next(SHORT_WAIT);
       }
       assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
 
@@ -263,11 +259,10 @@ class StreamsTest {
   @Test
   void releasesRevokedPartitionsImmediatelyWhenAutoCommitIsDisabled() throws Exception {
     Poll groupPoll = Poll.subscribe(createTwoPartitionTopic()).withGroup("letting-go");
-    try (EventStream firstStream = value(fixture.streamService.open(request(groupPoll, false)))) {
-      value(firstStream.next(Duration.ZERO));
+    try (EventStream firstStream = fixture.streamService.open(request(groupPoll, false))) {
+      firstStream.next(Duration.ZERO);
       var firstRead = ConsumerFixture.runAsync(() -> readUntilEnd(firstStream));
-      try (EventStream secondStream =
-          value(fixture.streamService.open(request(groupPoll, false)))) {
+      try (EventStream secondStream = fixture.streamService.open(request(groupPoll, false))) {
         var secondRead = ConsumerFixture.runAsync(() -> next(secondStream));
         fixture.publish(groupPoll.topic().orElseThrow(), 0, "a");
         fixture.publish(groupPoll.topic().orElseThrow(), 1, "b");
@@ -286,10 +281,10 @@ class StreamsTest {
     fixture.publish(groupPoll.topic().orElseThrow(), 0, "a");
     fixture.publish(groupPoll.topic().orElseThrow(), 1, "b");
     try (EventStream firstStream =
-        value(fixture.streamService.open(request(groupPoll, true, Duration.ofHours(1))))) {
+        fixture.streamService.open(request(groupPoll, true, Duration.ofHours(1)))) {
       assertThat(read(firstStream, 2)).containsExactlyInAnyOrder("a", "b");
       var firstRead = ConsumerFixture.runAsync(() -> readUntilEnd(firstStream));
-      try (EventStream secondStream = value(fixture.streamService.open(request(groupPoll, true)))) {
+      try (EventStream secondStream = fixture.streamService.open(request(groupPoll, true))) {
         assertThat(read(secondStream, 1)).isSubsetOf("a", "b");
       }
       firstStream.cancel();
@@ -302,8 +297,8 @@ class StreamsTest {
     Poll groupPoll = Poll.subscribe(createTwoPartitionTopic()).withGroup("sent-before");
     fixture.publish(groupPoll.topic().orElseThrow(), 0, "a");
     fixture.publish(groupPoll.topic().orElseThrow(), 1, "b");
-    try (EventStream firstStream = value(fixture.streamService.open(request(groupPoll, true)));
-        EventStream secondStream = value(fixture.streamService.open(request(groupPoll, true)))) {
+    try (EventStream firstStream = fixture.streamService.open(request(groupPoll, true));
+        EventStream secondStream = fixture.streamService.open(request(groupPoll, true))) {
       var firstRead = ConsumerFixture.runAsync(() -> readUntilEnd(firstStream));
       var secondRead = ConsumerFixture.runAsync(() -> next(secondStream));
       fixture.publish(groupPoll.topic().orElseThrow(), 0, "c");
@@ -334,13 +329,12 @@ class StreamsTest {
   @Test
   void continuesFromNewPositionAfterSeek() throws Exception {
     fixture.publish(topic, 0, "a", "b", "c");
-    try (EventStream stream =
-        value(fixture.streamService.open(request(Poll.subscribe(topic), false)))) {
+    try (EventStream stream = fixture.streamService.open(request(Poll.subscribe(topic), false))) {
       read(stream, 3);
       long id = stream.consumerId().orElseThrow();
 
       var target = new PartitionOffset(Optional.of(topic), 0, 1, Optional.empty());
-      value(fixture.seekService.seek(new SeekRequest.Offsets(id, List.of(target))));
+      fixture.seekService.seek(new SeekRequest.Offsets(id, List.of(target)));
 
       assertThat(read(stream, 2)).containsExactly("b", "c");
     }
@@ -348,24 +342,22 @@ class StreamsTest {
 
   @Test
   void endsWhenSupersededByPollOrConsumerIsDeleted() throws Exception {
-    try (EventStream stream =
-        value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
+    try (EventStream stream = fixture.streamService.open(request(Poll.subscribe(topic), true))) {
       long id = stream.consumerId().orElseThrow();
       var pendingRead = ConsumerFixture.runAsync(() -> next(stream));
       fixture.poll(Poll.forConsumer(id));
       assertThat(error(pendingRead.join()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
     }
-    try (EventStream stream =
-        value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
+    try (EventStream stream = fixture.streamService.open(request(Poll.subscribe(topic), true))) {
       var pendingRead = ConsumerFixture.runAsync(() -> next(stream));
-      value(fixture.deleteService.delete(stream.consumerId().orElseThrow()));
+      fixture.deleteService.delete(stream.consumerId().orElseThrow());
       assertThat(error(pendingRead.join()).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
     }
   }
 
   private static ServiceResult<Chunk> next(EventStream stream) {
     try {
-      return stream.next(LONG_WAIT);
+      return ServiceResult.of(() -> stream.next(LONG_WAIT));
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
@@ -373,10 +365,8 @@ class StreamsTest {
 
   @Test
   void endingStreamUnblocksPendingRead() throws Exception {
-    try (EventStream stream =
-            value(fixture.streamService.open(request(Poll.subscribe(topic), true)));
-        EventStream partitionStream =
-            value(fixture.streamService.open(fetchRequest(Optional.of(0L))))) {
+    try (EventStream stream = fixture.streamService.open(request(Poll.subscribe(topic), true));
+        EventStream partitionStream = fixture.streamService.open(fetchRequest(Optional.of(0L)))) {
       var pendingRead = ConsumerFixture.runAsync(() -> next(stream));
       var pendingPartitionRead = ConsumerFixture.runAsync(() -> next(partitionStream));
 
@@ -396,13 +386,14 @@ class StreamsTest {
   @Test
   void tailsPartitionUntilTopicIsDeleted() throws Exception {
     fixture.publish(topic, 0, "a", "b");
-    try (EventStream stream = value(fixture.streamService.open(fetchRequest(Optional.of(1L))))) {
+    try (EventStream stream = fixture.streamService.open(fetchRequest(Optional.of(1L)))) {
       assertThat(read(stream, 1)).containsExactly("b");
       var pendingRead = ConsumerFixture.runAsync(() -> next(stream));
       fixture.publish(topic, 0, "c");
       assertThat(texts(value(pendingRead.join()))).containsExactly("c");
 
-      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic);
+      ServiceResult.ofVoid(
+          () -> new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic));
 
       assertThat(error(next(stream)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     }
@@ -411,8 +402,9 @@ class StreamsTest {
   @Test
   void startOffsetBeyondLogEndFails() throws Exception {
     fixture.publish(topic, 0, "a");
-    try (EventStream stream = value(fixture.streamService.open(fetchRequest(Optional.of(3L))))) {
-      assertThat(error(stream.next(SHORT_WAIT)).code()).isEqualTo(ErrorCode.OFFSET_BEYOND_END);
+    try (EventStream stream = fixture.streamService.open(fetchRequest(Optional.of(3L)))) {
+      assertThat(errorOf(() -> stream.next(SHORT_WAIT)).code())
+          .isEqualTo(ErrorCode.OFFSET_BEYOND_END);
     }
   }
 
@@ -422,10 +414,8 @@ class StreamsTest {
     ServingCluster cluster = fixture.deployment.deployment().clusters().getFirst();
     var trim =
         new DataCommand.AdvanceLogStartOffset(cluster.view().topic(topic).orElseThrow().id(), 0, 2);
-    try (EventStream partitionStream =
-            value(fixture.streamService.open(fetchRequest(Optional.of(0L))));
-        EventStream stream =
-            value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
+    try (EventStream partitionStream = fixture.streamService.open(fetchRequest(Optional.of(0L)));
+        EventStream stream = fixture.streamService.open(request(Poll.subscribe(topic), true))) {
       cluster.dataGroup(1).accumulator().submit(List.of(trim)).join();
 
       Chunk chunk = value(next(stream));
@@ -441,9 +431,9 @@ class StreamsTest {
   @Test
   void streamsOfSamePartitionReuseDecodedBatches() throws Exception {
     try (EventStream firstStream =
-            value(fixture.streamService.open(request(Poll.subscribe(topic), true)));
+            fixture.streamService.open(request(Poll.subscribe(topic), true));
         EventStream secondStream =
-            value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
+            fixture.streamService.open(request(Poll.subscribe(topic), true))) {
       fixture.publish(topic, 0, "a", "b");
 
       Chunk first = value(next(firstStream));

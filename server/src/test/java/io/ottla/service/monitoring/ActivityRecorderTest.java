@@ -162,7 +162,7 @@ class ActivityRecorderTest {
   }
 
   private static OptionalDouble publishRate(SummarizeTopics summaries) {
-    return TestDeployment.value(summaries.list(Optional.of("c1"))).stream()
+    return summaries.list(Optional.of("c1")).stream()
         .filter(summary -> summary.topic().id().equals(topicId))
         .findFirst()
         .orElseThrow()

@@ -1,7 +1,6 @@
 package io.ottla.service.monitoring;
 
 import static io.ottla.cluster.runtime.Interceptors.intercept;
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.ServingCluster;
@@ -87,7 +86,7 @@ class TimeLagSamplerTest {
       var consumer =
           new Consumers.NewConsumer(
               Optional.empty(), Optional.of("g"), settings, MemberClient.UNKNOWN);
-      value(new Consumers(deployment.deployment(), coordinators).create(consumer));
+      new Consumers(deployment.deployment(), coordinators).create(consumer);
     }
     return cluster;
   }

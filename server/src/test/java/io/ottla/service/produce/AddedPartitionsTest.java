@@ -11,6 +11,7 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committed;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
@@ -49,18 +50,20 @@ class AddedPartitionsTest {
       deployment.createTopic("t", 1);
       var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
       var upload = new StreamRequest(Optional.empty(), "t", HangTimeout.DURATION, Optional.empty());
-      TopicRef before = value(deployment.deployment().topic(Optional.empty(), "t"));
-      ProduceStream delayedUpload = value(produce.openStream(upload));
+      TopicRef before = deployment.deployment().topic(Optional.empty(), "t");
+      ProduceStream delayedUpload = produce.openStream(upload);
       var delayedRequest = new IdDedupSender(before, produce.metrics(), 1);
       EVENTS.forEach(event -> delayedRequest.add(event.event(), 0));
 
       var _ =
-          before
-              .cluster()
-              .submit(
-                  new AlterTopic(before.topic().id(), before.topic().config(), 2),
-                  HangTimeout.DURATION);
-      ProduceStream retry = value(produce.openStream(upload));
+          ServiceResult.of(
+              () ->
+                  before
+                      .cluster()
+                      .submit(
+                          new AlterTopic(before.topic().id(), before.topic().config(), 2),
+                          HangTimeout.DURATION));
+      ProduceStream retry = produce.openStream(upload);
       assertThat(retry.append(EVENTS)).isEmpty();
 
       assertThat(
@@ -82,7 +85,7 @@ class AddedPartitionsTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
-      TopicRef before = value(deployment.deployment().topic(Optional.empty(), "t"));
+      TopicRef before = deployment.deployment().topic(Optional.empty(), "t");
       var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
       var key = ByteBuffer.wrap(new byte[] {0});
       while (Partitioner.partitionForKey(key, 2) == 0) {
@@ -96,7 +99,7 @@ class AddedPartitionsTest {
       InstantSource overtakenByRetry =
           () -> {
             var expansion = new AlterTopic(before.topic().id(), before.topic().config(), 2);
-            value(before.cluster().submit(expansion, HangTimeout.DURATION));
+            before.cluster().submit(expansion, HangTimeout.DURATION);
             assertThat(value(produce.produce(request)).allCommitted()).isTrue();
             return Instant.EPOCH;
           };
@@ -123,23 +126,23 @@ class AddedPartitionsTest {
         var upload = new StreamRequest(Optional.empty(), name, HangTimeout.DURATION, sequence);
         List<Attempt> attempts = new ArrayList<>();
         for (int expansion = 0; expansion < 2; expansion++) {
-          attempts.add(new Attempt(value(produce.openStream(upload))));
+          attempts.add(new Attempt(produce.openStream(upload)));
           for (int step = random.nextInt(round == 0 ? 1 : 0, 4); step > 0; step--) {
             attempts.get(random.nextInt(attempts.size())).sendChunk();
           }
-          TopicRef topic = value(deployment.deployment().topic(Optional.empty(), name));
+          TopicRef topic = deployment.deployment().topic(Optional.empty(), name);
           var grown = new AlterTopic(topic.topic().id(), topic.topic().config(), 3 + expansion);
-          value(topic.cluster().submit(grown, HangTimeout.DURATION));
+          topic.cluster().submit(grown, HangTimeout.DURATION);
         }
 
-        var retry = new Attempt(value(produce.openStream(upload)));
+        var retry = new Attempt(produce.openStream(upload));
         for (int chunk = 0; chunk < Attempt.CHUNKS; chunk++) {
           attempts.get(random.nextInt(attempts.size())).sendChunk();
           retry.sendChunk();
         }
 
         assertThat(retry.error.or(retry.stream::finish)).isEmpty();
-        assertThat(storedEvents(value(deployment.deployment().topic(Optional.empty(), name))))
+        assertThat(storedEvents(deployment.deployment().topic(Optional.empty(), name)))
             .isEqualTo(Attempt.CHUNKS * Attempt.LINES_PER_CHUNK)
             .isEqualTo(retry.stream.progress().count());
       }

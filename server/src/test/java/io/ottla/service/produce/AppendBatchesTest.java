@@ -102,7 +102,7 @@ class AppendBatchesTest {
       throws InterruptedException {
     Cluster cluster = deployment.deployment().onlineClusters().getFirst();
     AppendBatches service = new AppendBatches(deployment.deployment(), metrics);
-    Topic topic = TestDeployment.value(service.writableTopic(cluster, "t"));
+    Topic topic = service.writableTopic(cluster, "t");
     ByteBuffer bytes = KafkaBatches.batch(77, epoch, sequence, values);
     BatchValidationResult.Valid validation =
         (BatchValidationResult.Valid)

@@ -2,12 +2,14 @@ package io.ottla.service.produce;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.ScriptedGroup;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
@@ -240,13 +242,14 @@ class ProduceStreamTest {
   @Test
   void rejectsUnknownProducerBeforeReadingBody() {
     ServiceError error =
-        error(
-            service.openStream(
-                new StreamRequest(
-                    Optional.empty(),
-                    "liked",
-                    HangTimeout.DURATION,
-                    Optional.of(new ProducerSequence(producerId + 1, 0)))));
+        errorOf(
+            () ->
+                service.openStream(
+                    new StreamRequest(
+                        Optional.empty(),
+                        "liked",
+                        HangTimeout.DURATION,
+                        Optional.of(new ProducerSequence(producerId + 1, 0)))));
 
     assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
     assertThat(error.mayBeAppended()).contains(false);
@@ -294,29 +297,32 @@ class ProduceStreamTest {
     ProduceStream stream = open(Optional.empty());
     byte[] large = new byte[1001];
 
-    assertThat(stream.validate(event("x", 1)).toOptional()).isPresent();
+    assertThat(ServiceResult.of(() -> stream.validate(event("x", 1))).toOptional()).isPresent();
     assertThat(
-            error(stream.validate(new Event(null, null, ByteBuffer.wrap(large), List.of(), 1)))
+            errorOf(
+                    () ->
+                        stream.validate(
+                            new Event(null, null, ByteBuffer.wrap(large), List.of(), 1)))
                 .code())
         .isEqualTo(ErrorCode.RECORD_TOO_LARGE);
-    assertThat(error(stream.validate(new Event(4, null, null, List.of(), 1))).code())
+    assertThat(errorOf(() -> stream.validate(new Event(4, null, null, List.of(), 1))).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
     assertThat(
-            error(
-                    service.openStream(
-                        new StreamRequest(
-                            Optional.empty(),
-                            "__consumer_offsets",
-                            HangTimeout.DURATION,
-                            Optional.empty())))
+            errorOf(
+                    () ->
+                        service.openStream(
+                            new StreamRequest(
+                                Optional.empty(),
+                                "__consumer_offsets",
+                                HangTimeout.DURATION,
+                                Optional.empty())))
                 .code())
         .isEqualTo(ErrorCode.INTERNAL_TOPIC);
   }
 
   private ProduceStream open(Optional<ProducerSequence> sequence) {
-    return value(
-        service.openStream(
-            new StreamRequest(Optional.empty(), "liked", HangTimeout.DURATION, sequence)));
+    return service.openStream(
+        new StreamRequest(Optional.empty(), "liked", HangTimeout.DURATION, sequence));
   }
 
   private static List<NumberedEvent> body(String name, int from, int to) {

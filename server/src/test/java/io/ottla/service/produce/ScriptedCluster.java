@@ -109,11 +109,12 @@ final class ScriptedCluster implements FakeServingCluster, TopicResolver, AutoCl
   }
 
   @Override
-  public ServiceResult<TopicRef> topic(Optional<String> cluster, String topic) {
+  public TopicRef topic(Optional<String> cluster, String topic) {
     return view()
         .topic(topic)
         .<ServiceResult<TopicRef>>map(found -> ServiceResult.ok(new TopicRef(this, found)))
-        .orElse(ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "unknown topic " + topic));
+        .orElse(ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "unknown topic " + topic))
+        .orThrow();
   }
 
   @Override
@@ -152,17 +153,17 @@ final class ScriptedCluster implements FakeServingCluster, TopicResolver, AutoCl
   }
 
   @Override
-  public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
-    return ServiceResult.ok(applyCommand(command));
+  public MetadataResult submit(MetadataCommand command, Duration timeout) {
+    return applyCommand(command);
   }
 
   @Override
-  public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
-    return ServiceResult.ok(this);
+  public ServingCluster cluster(Optional<String> cluster) {
+    return this;
   }
 
   @Override
-  public ServiceResult<TopicRef> topicAmong(Predicate<String> clusterFilter, String topic) {
+  public TopicRef topicAmong(Predicate<String> clusterFilter, String topic) {
     return topic(Optional.empty(), topic);
   }
 

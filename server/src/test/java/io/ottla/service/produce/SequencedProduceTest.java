@@ -117,13 +117,12 @@ class SequencedProduceTest {
   @Test
   void batchRetryOfInterleavedStreamReportsUnknownOutcome() {
     var stream =
-        value(
-            service.openStream(
-                new StreamRequest(
-                    Optional.empty(),
-                    "liked",
-                    HangTimeout.DURATION,
-                    Optional.of(new ProducerSequence(producerId, 7)))));
+        service.openStream(
+            new StreamRequest(
+                Optional.empty(),
+                "liked",
+                HangTimeout.DURATION,
+                Optional.of(new ProducerSequence(producerId, 7))));
     var first =
         CompletableFuture.supplyAsync(
             () -> stream.append(List.of(new NumberedEvent(0, event(0, "a")))), executor);

@@ -132,7 +132,8 @@ class ValueValidatorTest {
       batch.append(0, UTF_8.encode(invalid), null, List.of());
       batch.append(0, null, UTF_8.encode("text"), List.of());
 
-      ServiceError error = errorOf(validator.validate(RecordBatch.wrap(batch.build())));
+      ServiceError error =
+          errorOf(ServiceResult.of(() -> validator.validate(RecordBatch.wrap(batch.build()))));
 
       assertThat(error.detail()).contains("key");
       assertThat(error.attributes()).contains(new ErrorDetail.Index(2));
@@ -175,7 +176,9 @@ class ValueValidatorTest {
     String valid = '"' + "a".repeat(900) + '"';
     var registry = leader.view().schemas();
     ParsedSchema schema =
-        CompiledSchemas.get(registry, registry.schema(2).orElseThrow()).toOptional().orElseThrow();
+        ServiceResult.of(() -> CompiledSchemas.get(registry, registry.schema(2).orElseThrow()))
+            .toOptional()
+            .orElseThrow();
 
     assertThatThrownBy(() -> QuickValidation.attempt(() -> schema.fromJson(UTF_8.encode(valid))))
         .isInstanceOf(QuickValidation.AbandonedException.class);
@@ -192,12 +195,14 @@ class ValueValidatorTest {
     var concurrent = new EncodingBudget(new MemoryReservation(pool));
     var ample = new EncodingBudget(MemoryReservation.unbounded());
 
-    assertThat(scarce.reserve(large).toOptional()).isPresent();
-    assertThat(errorOf(concurrent.reserve(large)).code()).isEqualTo(ErrorCode.OVERLOADED);
+    assertThat(ServiceResult.of(() -> scarce.reserve(large)).toOptional()).isPresent();
+    assertThat(errorOf(ServiceResult.of(() -> concurrent.reserve(large))).code())
+        .isEqualTo(ErrorCode.OVERLOADED);
     for (int i = 0; i < 31; i++) {
-      assertThat(ample.reserve(large).toOptional()).isPresent();
+      assertThat(ServiceResult.of(() -> ample.reserve(large)).toOptional()).isPresent();
     }
-    assertThat(errorOf(ample.reserve(large)).code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
+    assertThat(errorOf(ServiceResult.of(() -> ample.reserve(large))).code())
+        .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
   }
 
   @Test
@@ -209,7 +214,7 @@ class ValueValidatorTest {
     memory.setBodyBytes(5000);
     assertThat(memory.tryReserve(4000)).isTrue();
 
-    assertThat(errorOf(new EncodingBudget(memory).reserve(event)).code())
+    assertThat(errorOf(ServiceResult.of(() -> new EncodingBudget(memory).reserve(event))).code())
         .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
   }
 
@@ -313,7 +318,7 @@ class ValueValidatorTest {
   }
 
   private ServiceResult<Event> prepare(Event event) {
-    return prepareAll(List.of(event)).requireAll().map(List::getFirst);
+    return ServiceResult.of(() -> prepareAll(List.of(event)).requireAll()).map(List::getFirst);
   }
 
   private ValidPrefix<Event> prepareAll(List<Event> events) {
@@ -327,7 +332,8 @@ class ValueValidatorTest {
   }
 
   private ServiceResult<?> validate(String... values) throws CorruptBatchException {
-    return validator.validate(RecordBatch.wrap(KafkaBatches.batch(1, 0, 0, values)));
+    return ServiceResult.of(
+        () -> validator.validate(RecordBatch.wrap(KafkaBatches.batch(1, 0, 0, values))));
   }
 
   private static Event event(String json) {

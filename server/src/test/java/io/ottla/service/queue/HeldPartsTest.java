@@ -35,14 +35,21 @@ class HeldPartsTest {
       var start = QueuePosition.START;
 
       assertWaitsForPermit(
-          () -> services.jobs().matching().list(queue, JobSelector.Matching.ALL, start, limits));
-      assertWaitsForPermit(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, start, 1000));
+          () ->
+              ServiceResult.of(
+                  () ->
+                      services
+                          .jobs()
+                          .matching()
+                          .list(queue, JobSelector.Matching.ALL, start, limits)));
+      assertWaitsForPermit(
+          () -> ServiceResult.of(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, start, 1000)));
     }
   }
 
   @Test
   void requestThatGetsNoPermitIsOverloaded() throws Exception {
-    Supplier<ServiceResult<?>> read = () -> HeldParts.call(() -> ServiceResult.ok(true));
+    Supplier<ServiceResult<?>> read = () -> ServiceResult.of(() -> HeldParts.call(() -> true));
     var task = new FutureTask<>(() -> ownerWithOnePermit.call(read::get));
 
     whileHoldingPermit(
@@ -79,7 +86,7 @@ class HeldPartsTest {
           action.run();
           return ServiceResult.ok(true);
         };
-    assertThat(ownerWithOnePermit.call(() -> HeldParts.call(read)))
+    assertThat(ownerWithOnePermit.call(() -> ServiceResult.of(() -> HeldParts.call(read))))
         .isInstanceOf(ServiceResult.Ok.class);
   }
 

@@ -1,7 +1,6 @@
 package io.ottla.service.queue;
 
 import static io.ottla.cluster.runtime.Interceptors.intercept;
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.ServingCluster;
@@ -23,14 +22,8 @@ class QueueLookupTest {
       TopicResolver deployment = fixture.deployment();
       fixture.createCluster("c1", 1);
       fixture.createTopic("t", 1);
-      value(
-          new Queues(deployment)
-              .create(
-                  Optional.empty(),
-                  "q",
-                  List.of("t"),
-                  QueueSettings.defaults(0),
-                  Optional.empty()));
+      new Queues(deployment)
+          .create(Optional.empty(), "q", List.of("t"), QueueSettings.defaults(0), Optional.empty());
       fixture.createCluster("c2", 1);
       ServingCluster starting =
           intercept(
@@ -44,8 +37,7 @@ class QueueLookupTest {
               deployment,
               (method, result) -> method.equals("clusters") ? clusters : result);
 
-      assertThat(value(new Queues(resolver).find(Optional.empty(), "q")).cluster().name())
-          .isEqualTo("c1");
+      assertThat(new Queues(resolver).find(Optional.empty(), "q").cluster().name()).isEqualTo("c1");
     }
   }
 }

@@ -1,6 +1,5 @@
 package io.ottla.service.queue;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.append.Accumulator;
@@ -62,8 +61,8 @@ class TakeEventsTest {
 
       assertThat(take(services, unordered)).containsExactly(0L, 2L);
       assertThat(take(services, ordered)).containsExactly(0L);
-      assertThat(value(unordered.counts()).scheduled()).isOne();
-      assertThat(value(ordered.counts()).ready()).isOne();
+      assertThat(unordered.counts().scheduled()).isOne();
+      assertThat(ordered.counts().ready()).isOne();
     }
   }
 
@@ -99,7 +98,7 @@ class TakeEventsTest {
       List<QueueEvent> events = services.takeEvents().take(queue, request).events();
 
       assertThat(events).extracting(QueueEvent::offset).containsExactly(200L);
-      assertThat(value(queue.counts()).ready()).isOne();
+      assertThat(queue.counts().ready()).isOne();
       assertThat(LongStream.of(accumulator.histograms().requests().snapshot().counts()).sum())
           .isLessThan(50);
     }
@@ -126,7 +125,7 @@ class TakeEventsTest {
       assertThat(take(services, queue, 7, 1)).containsExactly(0L);
 
       var accept = new Ack(AckType.ACCEPT, 7, 0, 2);
-      assertThat(value(partition.ack(List.of(accept))).settledEvents()).isEqualTo(2L);
+      assertThat(partition.ack(List.of(accept)).settledEvents()).isEqualTo(2L);
     }
   }
 
@@ -175,11 +174,10 @@ class TakeEventsTest {
             RetryPolicy.DEFAULT,
             ordered ? QueueOrder.PARTITION : QueueOrder.NONE,
             false);
-    return value(
-        services
-            .queues(Permissions.ALL, Action.OPERATE)
-            .create(Optional.empty(), "q-" + ordered, List.of("t"), settings, Optional.empty())
-            .then(ServedQueue::awaitReady));
+    return services
+        .queues(Permissions.ALL, Action.OPERATE)
+        .create(Optional.empty(), "q-" + ordered, List.of("t"), settings, Optional.empty())
+        .awaitReady();
   }
 
   private static List<Long> take(Services services, ServedQueue queue) throws InterruptedException {

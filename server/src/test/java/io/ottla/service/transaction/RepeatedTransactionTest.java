@@ -69,7 +69,7 @@ class RepeatedTransactionTest {
           });
 
       Topic topic = cluster.view().topic("t").orElseThrow();
-      value(cluster.submit(new AlterTopic(topic.id(), topic.config(), 5), HangTimeout.DURATION));
+      cluster.submit(new AlterTopic(topic.id(), topic.config(), 5), HangTimeout.DURATION);
       isBlockedByKey.values().removeIf(isBlocked -> !isBlocked);
       assertThat(isBlockedByKey.keySet())
           .noneMatch(key -> publish(service, key, Duration.ZERO).isReadable());

@@ -1,6 +1,5 @@
 package io.ottla.service.transaction;
 
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -34,9 +33,9 @@ class TransactionCoordinatorTest {
               new AllocateProducerId(server.deployment()),
               new TransactionCounts());
       var init = new TransactionStep.InitProducer(Owner.ANONYMOUS, Optional.empty(), 1000);
-      var producer = value(coordinator.submitStep("slow", init)).id().orElseThrow().producer();
+      var producer = coordinator.submitStep("slow", init).id().orElseThrow().producer();
       var begin = new TransactionStep.AddParticipants(producer, new TreeSet<>(Set.of(1)), true);
-      var id = value(coordinator.submitStep("slow", begin)).id().orElseThrow();
+      var id = coordinator.submitStep("slow", begin).id().orElseThrow();
 
       var logger = (Logger) LoggerFactory.getLogger(TransactionCoordinator.class);
       var appender = new ListAppender<ILoggingEvent>();

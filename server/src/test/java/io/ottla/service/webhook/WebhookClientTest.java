@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.memory.CacheBudget;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.service.webhook.WebhookClient.Exchange;
@@ -175,7 +176,8 @@ class WebhookClientTest {
     SSLContext tls = ScriptedEndpoint.serverContext(directory);
     String authority = Files.readString(directory.resolve("ca.pem"));
     String privateKey = Files.readString(directory.resolve("server-key.pem"));
-    assertThat(PrivateAuthorities.validate(authority + privateKey)).isPresent();
+    assertThat(ServiceResult.errorOf(() -> PrivateAuthorities.validate(authority + privateKey)))
+        .isPresent();
     try (ServerSocket server = tls.getServerSocketFactory().createServerSocket(0, 5, LOOPBACK)) {
       serveResponse(server, "HTTP/1.1 200 OK\r\n\r\n");
       String port = ":" + server.getLocalPort();

@@ -1,6 +1,7 @@
 package io.ottla.cluster.directory.layout;
 
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Names;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -58,25 +59,31 @@ public final class LogDirectories {
    * Returns an error if {@code logDirectory} is malformed, or if its path contains a symbolic link
    * or a file. Does not check for other problems, such as conflicts with existing clusters.
    */
-  public Optional<ServiceError> validate(String logDirectory) {
+  public void validate(String logDirectory) {
     if (logDirectory.startsWith("/")) {
-      return invalid(
-          "must be a relative path, such as logs. It is created in the server's data directory,"
-              + " which --data-dir selects");
+      ServiceResult.throwIfPresent(
+          invalid(
+              "must be a relative path, such as logs. It is created in the server's data directory,"
+                  + " which --data-dir selects"));
+      return;
     }
     String[] segments = logDirectory.split("/", -1);
     if (segments.length > MAX_SEGMENTS) {
-      return invalid("has more than " + MAX_SEGMENTS + " segments");
+      ServiceResult.throwIfPresent(invalid("has more than " + MAX_SEGMENTS + " segments"));
+      return;
     }
     for (String segment : segments) {
       if (!Names.isClusterName(segment)) {
-        return invalid(
-            "must be a path within the data directory, such as logs or logs/main. Each of its names"
-                + " starts with a letter or digit, and has at most 100 letters, digits, dots,"
-                + " hyphens and underscores");
+        ServiceResult.throwIfPresent(
+            invalid(
+                "must be a path within the data directory, such as logs or logs/main. Each of its"
+                    + " names starts with a letter or digit, and has at most 100 letters, digits,"
+                    + " dots, hyphens and underscores"));
+        return;
       }
       if (RESERVED_NAME.matcher(segment).matches()) {
-        return invalid("must not contain the reserved name " + segment);
+        ServiceResult.throwIfPresent(invalid("must not contain the reserved name " + segment));
+        return;
       }
     }
     for (Path dataDirectory : dataDirectories) {
@@ -84,15 +91,16 @@ public final class LogDirectories {
       for (String segment : segments) {
         path = path.resolve(segment);
         if (Files.isSymbolicLink(path)) {
-          return invalid("must not contain a symbolic link");
+          ServiceResult.throwIfPresent(invalid("must not contain a symbolic link"));
+          return;
         }
         if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)
             && !Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
-          return invalid("contains a segment that is not a directory");
+          ServiceResult.throwIfPresent(invalid("contains a segment that is not a directory"));
+          return;
         }
       }
     }
-    return Optional.empty();
   }
 
   private static Optional<ServiceError> invalid(String reason) {

@@ -7,7 +7,6 @@ import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,25 +53,24 @@ public record DiskReserve(OptionalLong configuredBytes) {
   }
 
   /** Returns a disk-full error if any data directory has less free space than its reserve. */
-  public Optional<ServiceError> checkFreeSpace(Disk disk, List<Path> directories) {
+  public void checkFreeSpace(Disk disk, List<Path> directories) {
     for (Path directory : directories) {
       try {
         DiskSpace space = disk.space(directory);
         long reserveBytes = reserveBytes(space);
         if (space.usableBytes() < reserveBytes) {
-          return Optional.of(
-              ServiceError.diskFull(
+          throw ServiceError.diskFull(
                   "data directory %s is full: %s is free, and the reserve is %s"
                       .formatted(
                           directory,
                           ByteSizes.format(space.usableBytes()),
-                          ByteSizes.format(reserveBytes))));
+                          ByteSizes.format(reserveBytes)))
+              .exception();
         }
       } catch (IOException e) {
         LOG.warn("failed to read free disk space: directory={}", directory, e);
       }
     }
-    return Optional.empty();
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.ottla.http.handler.backup;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -155,7 +154,7 @@ public final class BackupRoutes {
   }
 
   private Reply listingOf(Optional<BucketUrl> from) {
-    BackupListing listing = orProblem(services.backups().list(from));
+    BackupListing listing = services.backups().list(from);
     return Reply.json(
         200,
         new BackupListJson(
@@ -180,13 +179,13 @@ public final class BackupRoutes {
   /** {@code POST /backup/init}: makes the configured location a bucket. */
   private Reply initialize(Request request) {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
-    return Reply.json(200, new InitializedJson(orProblem(services.backups().initialize(isForced))));
+    return Reply.json(200, new InitializedJson(services.backups().initialize(isForced)));
   }
 
   /** {@code DELETE /backup/{name}}: deletes the backup of a cluster that no longer exists. */
   private Reply delete(Request request) {
     boolean isForced = request.fields(Set.of("force")).bool("force").orElse(false);
-    orProblem(services.deleteBackup().delete(request.pathParameter(0), isForced));
+    services.deleteBackup().delete(request.pathParameter(0), isForced);
     return Reply.noContent();
   }
 
@@ -205,14 +204,14 @@ public final class BackupRoutes {
   /** {@code GET /backup/{name}/leases}: lists the clusters that may need a backup. */
   private Reply leases(Request request) {
     request.fields(Set.of());
-    List<LeaseStatus> leases = orProblem(services.deleteBackup().leases(request.pathParameter(0)));
+    List<LeaseStatus> leases = services.deleteBackup().leases(request.pathParameter(0));
     return Reply.json(200, new LeasesJson(leases.stream().map(LeaseJson::of).toList()));
   }
 
   /** {@code DELETE /backup/{name}/leases/{holder}}: retires a holder that will never run again. */
   private Reply retire(Request request) {
     request.fields(Set.of());
-    orProblem(services.deleteBackup().retire(request.pathParameter(0), request.pathParameter(1)));
+    services.deleteBackup().retire(request.pathParameter(0), request.pathParameter(1));
     return Reply.noContent();
   }
 
@@ -221,7 +220,7 @@ public final class BackupRoutes {
   /** {@code GET /backup/{name}/progress}: describes a running backup or deletion. */
   private Reply progress(Request request) {
     request.fields(Set.of());
-    BackupProgress step = orProblem(services.backups().progress(request.pathParameter(0)));
+    BackupProgress step = services.backups().progress(request.pathParameter(0));
     return Reply.json(
         200, new BackupProgressJson(step.phase(), step.doneBytes(), step.totalBytes()));
   }
@@ -247,10 +246,9 @@ public final class BackupRoutes {
     }
     String cluster = request.pathParameter(0);
     CreateBackup.CompletedBackup backup =
-        orProblem(
-            to.isPresent()
-                ? services.createBackup().backUpTo(cluster, to.get())
-                : services.createBackup().backUp(cluster, takesOver, acceptsLoss));
+        (to.isPresent()
+            ? services.createBackup().backUpTo(cluster, to.get())
+            : services.createBackup().backUp(cluster, takesOver, acceptsLoss));
     return Reply.json(
         200,
         new RestorePointJson(
@@ -290,7 +288,7 @@ public final class BackupRoutes {
   /** {@code GET /restore}: lists the latest restores. */
   private Reply listRestores(Request request) {
     request.fields(Set.of());
-    List<RestoreStatus> restores = orProblem(services.restoreBackup().list());
+    List<RestoreStatus> restores = services.restoreBackup().list();
     return Reply.json(200, new RestoresJson(restores.stream().map(RestoreJson::of).toList()));
   }
 
@@ -298,7 +296,7 @@ public final class BackupRoutes {
   private Reply restoreStatus(Request request) {
     request.fields(Set.of());
     return Reply.json(
-        200, RestoreJson.of(orProblem(services.restoreBackup().status(request.pathParameter(0)))));
+        200, RestoreJson.of(services.restoreBackup().status(request.pathParameter(0))));
   }
 
   /** {@code POST /restore}: starts to restore a cluster or topics. */
@@ -314,12 +312,11 @@ public final class BackupRoutes {
     boolean isOfTopics = fields.has("topics") || fields.has("into") || fields.has("as");
     RestoreBackup restores = services.restoreBackup();
     RestoreStatus started =
-        orProblem(
-            isOfTopics
-                ? restores.restoreTopics(
-                    selector, parseTopicsRequest(fields), isDryRun, RestoreProgress.NONE)
-                : restores.restoreCluster(
-                    selector, parseClusterRequest(fields), isDryRun, RestoreProgress.NONE));
+        (isOfTopics
+            ? restores.restoreTopics(
+                selector, parseTopicsRequest(fields), isDryRun, RestoreProgress.NONE)
+            : restores.restoreCluster(
+                selector, parseClusterRequest(fields), isDryRun, RestoreProgress.NONE));
     return Reply.json(202, RestoreJson.of(started))
         .withHeader("Location", "/restore/" + started.record().id());
   }

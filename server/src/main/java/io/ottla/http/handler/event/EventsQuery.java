@@ -3,7 +3,6 @@ package io.ottla.http.handler.event;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.routing.Request;
-import io.ottla.http.routing.RequestHandler;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
@@ -118,7 +117,7 @@ final class EventsQuery {
   static EventsQuery parse(Request request) {
     Fields fields = request.fields(FIELDS);
     ResponseFormat format = ResponseFormat.negotiate(request.accept(), fields);
-    Optional<Filter> filter = RequestHandler.orProblem(fields.filter());
+    Optional<Filter> filter = fields.filter();
     String queryId = fields.text(LAST_EVENT_ID).orElse("");
     if (format != ResponseFormat.SERVER_SENT_EVENTS) {
       if (!queryId.isEmpty()) {

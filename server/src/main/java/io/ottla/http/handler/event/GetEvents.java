@@ -32,27 +32,26 @@ public final class GetEvents implements RequestHandler {
   /** The read operations that this handler delegates to. */
   public interface EventReader {
     /** Fetches from a partition without a consumer. */
-    ServiceResult<FetchResult> fetch(FetchRequest request) throws InterruptedException;
+    FetchResult fetch(FetchRequest request) throws InterruptedException;
 
     /**
      * Polls a consumer's next events.
      *
      * @param client signals if the client disconnects during the wait
      */
-    ServiceResult<PollResult> poll(PollRequest request, WaitingClient client)
-        throws InterruptedException;
+    PollResult poll(PollRequest request, WaitingClient client) throws InterruptedException;
 
     /** Reads all partitions of a topic, without a consumer. */
-    ServiceResult<TopicEvents> poll(TopicRequest request) throws InterruptedException;
+    TopicEvents poll(TopicRequest request) throws InterruptedException;
 
     /** Opens a stream of all partitions of a topic, without a consumer. */
-    ServiceResult<EventStream> stream(TopicRequest request) throws InterruptedException;
+    EventStream stream(TopicRequest request) throws InterruptedException;
 
     /** Opens a stream of a partition's events, without a consumer. */
-    ServiceResult<EventStream> stream(FetchRequest request) throws InterruptedException;
+    EventStream stream(FetchRequest request) throws InterruptedException;
 
     /** Opens a stream of a consumer's events. */
-    ServiceResult<EventStream> stream(PollRequest request) throws InterruptedException;
+    EventStream stream(PollRequest request) throws InterruptedException;
   }
 
   /** Creates a handler that reads events through {@code reader}. */
@@ -74,14 +73,14 @@ public final class GetEvents implements RequestHandler {
           };
       case LINE_STREAM -> {
         request.streamLimit().beginStream();
-        EventStream stream = RequestHandler.orProblem(openStream(query));
+        EventStream stream = openStream(query);
         yield Reply.lineStream(
             new StreamedEvents(stream, new NdjsonFormat(includeCursors, query.valuesAsText())),
             streamHeaders(stream));
       }
       case SERVER_SENT_EVENTS -> {
         request.streamLimit().beginStream();
-        EventStream stream = orErrorStream(openStream(query));
+        EventStream stream = orErrorStream(ServiceResult.of(() -> openStream(query)));
         yield Reply.eventStream(
             new StreamedEvents(stream, new SseFormat(query.valuesAsText())), streamHeaders(stream));
       }
@@ -94,25 +93,21 @@ public final class GetEvents implements RequestHandler {
     return Reply.json(
         200,
         switch (query.source()) {
-          case PARTITION ->
-              ReadJson.encodeFetch(
-                  RequestHandler.orProblem(reader.fetch(query.fetchRequest())), asText);
+          case PARTITION -> ReadJson.encodeFetch(reader.fetch(query.fetchRequest()), asText);
           case TOPIC -> {
             TopicRequest request = query.topicRequest();
-            TopicEvents result = RequestHandler.orProblem(reader.poll(request));
+            TopicEvents result = reader.poll(request);
             yield includeCursors
                 ? ReadJson.encodeTopicWithCursors(result, request.limits())
                 : ReadJson.encodeTopic(result, asText);
           }
-          case CONSUMER ->
-              ReadJson.encodePoll(
-                  RequestHandler.orProblem(reader.poll(query.pollRequest(), client)), asText);
+          case CONSUMER -> ReadJson.encodePoll(reader.poll(query.pollRequest(), client), asText);
         });
   }
 
   private Reply fetchAsLines(EventsQuery query, boolean includeCursors)
       throws InterruptedException {
-    FetchResult result = RequestHandler.orProblem(reader.fetch(query.fetchRequest()));
+    FetchResult result = reader.fetch(query.fetchRequest());
     Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Next-Offset", Long.toString(result.nextOffset()));
     headers.put("Ottla-Topic-Id", result.topic().id().toString());
@@ -125,7 +120,7 @@ public final class GetEvents implements RequestHandler {
 
   private Reply pollAsLines(EventsQuery query, WaitingClient client, boolean includeCursors)
       throws InterruptedException {
-    PollResult result = RequestHandler.orProblem(reader.poll(query.pollRequest(), client));
+    PollResult result = reader.poll(query.pollRequest(), client);
     Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Consumer-Id", Long.toString(result.consumerId()));
     headers.put("Ottla-Cursor", result.cursor());
@@ -141,7 +136,7 @@ public final class GetEvents implements RequestHandler {
 
   private Reply pollTopicAsLines(EventsQuery query, boolean includeCursors)
       throws InterruptedException {
-    TopicEvents result = RequestHandler.orProblem(reader.poll(query.topicRequest()));
+    TopicEvents result = reader.poll(query.topicRequest());
     String cursor = result.cursor().encode();
     Map<String, String> headers = headers(result.cluster(), result.scan());
     headers.put("Ottla-Cursor", cursor);
@@ -164,7 +159,7 @@ public final class GetEvents implements RequestHandler {
     return headers;
   }
 
-  private ServiceResult<EventStream> openStream(EventsQuery query) throws InterruptedException {
+  private EventStream openStream(EventsQuery query) throws InterruptedException {
     return switch (query.source()) {
       case PARTITION -> reader.stream(query.fetchRequest());
       case TOPIC -> reader.stream(query.topicRequest());
@@ -211,8 +206,8 @@ public final class GetEvents implements RequestHandler {
     }
 
     @Override
-    public ServiceResult<Chunk> next(Duration maxWait) {
-      return ServiceResult.rejected(error);
+    public Chunk next(Duration maxWait) {
+      throw error.exception();
     }
 
     @Override

@@ -75,9 +75,7 @@ public final class PostCloudEvents implements RequestHandler {
             isBatch ? ProduceBody.ResultFormat.EVENTS : ProduceBody.ResultFormat.SINGLE);
     ProduceRequest events = query.trace().applyTo(query.idempotencyKey().applyTo(parsed)).request();
     ProduceResult result =
-        RequestHandler.orProblem(
-            publisher.produce(
-                request.permissions(), events.withMemory(request.memory().request())));
+        publisher.produce(request.permissions(), events.withMemory(request.memory().request()));
     return isBatch ? ProduceReply.perEvent(result) : ProduceReply.forSingleEvent(result);
   }
 

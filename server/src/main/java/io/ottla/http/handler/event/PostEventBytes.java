@@ -64,9 +64,8 @@ public final class PostEventBytes implements RequestHandler {
             query.timeout(),
             query.producer());
     return ProduceReply.forSingleEvent(
-        RequestHandler.orProblem(
-            publisher.produce(
-                request.permissions(), produceRequest.withMemory(request.memory().request()))));
+        publisher.produce(
+            request.permissions(), produceRequest.withMemory(request.memory().request())));
   }
 
   private static @Nullable ByteBuffer parseKey(Fields fields) {

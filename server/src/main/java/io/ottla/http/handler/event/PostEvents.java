@@ -13,7 +13,6 @@ import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
@@ -50,7 +49,7 @@ public final class PostEvents implements RequestHandler {
     /**
      * Appends the request's events, blocking until the result is known or the request times out.
      */
-    ServiceResult<ProduceResult> produce(Permissions permissions, ProduceRequest request)
+    ProduceResult produce(Permissions permissions, ProduceRequest request)
         throws InterruptedException;
   }
 
@@ -76,9 +75,8 @@ public final class PostEvents implements RequestHandler {
       parsed = parse(request);
     }
     ProduceResult result =
-        RequestHandler.orProblem(
-            publisher.produce(
-                request.permissions(), parsed.request().withMemory(request.memory().request())));
+        publisher.produce(
+            request.permissions(), parsed.request().withMemory(request.memory().request()));
     return switch (parsed.resultFormat()) {
       case SINGLE -> ProduceReply.forSingleEvent(result);
       case EVENTS -> ProduceReply.perEvent(result);

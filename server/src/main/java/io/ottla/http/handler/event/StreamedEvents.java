@@ -38,7 +38,7 @@ final class StreamedEvents implements StreamBody {
   }
 
   private void bufferNextChunk(StreamOutput out, Duration maxWait) throws InterruptedException {
-    switch (events.next(maxWait)) {
+    switch (ServiceResult.of(() -> events.next(maxWait))) {
       case ServiceResult.Ok<Chunk>(Chunk chunk) -> format.write(chunk, out);
       case ServiceResult.Rejected<Chunk>(ServiceError error) -> {
         // If the coordinator has moved, end without an error. The client reconnects and is

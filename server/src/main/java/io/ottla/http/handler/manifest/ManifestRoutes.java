@@ -1,6 +1,5 @@
 package io.ottla.http.handler.manifest;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import io.ottla.http.codec.Fields;
@@ -66,10 +65,9 @@ public final class ManifestRoutes {
 
     Manifests manifests = services.manifests(request.permissions());
     List<ResourceChange> changes =
-        orProblem(
-            isDryRun
-                ? manifests.dryRun(cluster, manifest)
-                : manifests.apply(cluster, manifest, isForced));
+        (isDryRun
+            ? manifests.dryRun(cluster, manifest)
+            : manifests.apply(cluster, manifest, isForced));
     int unchanged = manifest.size() - changes.size();
     return Reply.json(
         200, new ChangesJson(changes.stream().map(ChangeJson::of).toList(), unchanged));
@@ -83,10 +81,9 @@ public final class ManifestRoutes {
     boolean withSecrets = fields.bool("with_secrets").orElse(false);
     boolean withUrls = fields.bool("with_urls").orElse(withSecrets);
     Manifests.Export export =
-        orProblem(
-            services
-                .manifests(request.permissions())
-                .export(fields.text("cluster"), withUrls, withSecrets));
+        services
+            .manifests(request.permissions())
+            .export(fields.text("cluster"), withUrls, withSecrets);
     return Reply.json(200, new ExportJson(toYaml(export)));
   }
 

@@ -1,6 +1,7 @@
 package io.ottla.http.handler.metrics;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.WebhookState;
@@ -78,7 +79,7 @@ final class QueueMetrics {
   }
 
   private void addNamed(ServedQueue queue) {
-    Optional<QueueCounts> counts = queue.totalCounts().toOptional();
+    Optional<QueueCounts> counts = ServiceResult.of(() -> queue.totalCounts()).toOptional();
     if (counts.isPresent()) {
       String name = queue.queue().name();
       addGauges(queue, name, counts.get());
@@ -92,7 +93,7 @@ final class QueueMetrics {
     Map<UUID, Optional<QueueCounts>> countsById = new HashMap<>();
     List<ServedQueue> unfinished = new ArrayList<>();
     for (ServedQueue queue : queues) {
-      Optional<QueueCounts> counts = queue.totalCounts().toOptional();
+      Optional<QueueCounts> counts = ServiceResult.of(() -> queue.totalCounts()).toOptional();
       countsById.put(queue.queue().id(), counts);
       counts.ifPresent(available -> addGauges(queue, Scrape.OTHER, available));
       if (counts.isPresent() && counts.get().unfinished() > 0) {

@@ -1,7 +1,5 @@
 package io.ottla.http.handler.queue;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
-
 import io.ottla.cluster.api.QueueQuery.Failures;
 import io.ottla.content.filter.Filter;
 import io.ottla.service.queue.QueuePartition;
@@ -65,7 +63,7 @@ public record FailuresJson(
   }
 
   public static FailuresJson of(ServedQueue queue) {
-    List<Failures> byPartition = orProblem(queue.awaitLeaders(ServedQueue::failures));
+    List<Failures> byPartition = queue.awaitLeaders(ServedQueue::failures);
     List<FailureJson> recent = new ArrayList<>();
     List<BlockingJson> blocking = new ArrayList<>();
     List<Map.Entry<QueuePartition, FilterError>> filterErrors = new ArrayList<>();

@@ -1,7 +1,5 @@
 package io.ottla.http.handler.queue;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
-
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.KnownFields;
@@ -102,7 +100,7 @@ final class JobSelectors {
     }
     if (fields.hasPlainTextKey()) {
       for (QueuePartition partition : queue.partitions()) {
-        var _ = orProblem(TextKeys.validate(queue.cluster().view(), partition.topic(), "key"));
+        TextKeys.validate(queue.cluster().view(), partition.topic(), "key");
       }
     }
     JobState[] states =
@@ -110,7 +108,7 @@ final class JobSelectors {
     return new JobSelector.Matching(
         fields.oneOf("state", states, JobState::publicName),
         fields.key(),
-        orProblem(fields.filter()),
+        fields.filter(),
         fields.text("error"));
   }
 

@@ -1,6 +1,5 @@
 package io.ottla.http.handler.queue;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -67,7 +66,7 @@ public final class QueueKeyRoutes {
   static List<BlockedKeyJson> blockedKeys(
       Services services, Permissions permissions, ServedQueue queue) {
     List<BlockedKeyJson> keys = new ArrayList<>();
-    for (KeyBacklog backlog : orProblem(queue.awaitLeaders(ScannedQueues::largestBacklogs))) {
+    for (KeyBacklog backlog : queue.awaitLeaders(ScannedQueues::largestBacklogs)) {
       Optional<byte[]> key =
           services
               .queues(permissions, Action.CONSUME)
@@ -94,7 +93,7 @@ public final class QueueKeyRoutes {
       }
     }
     ByteBuffer key = fields.key().orElseThrow(() -> fields.missing("key"));
-    ClearKeyResult cleared = orProblem(ScannedQueues.clearKey(queue, key));
+    ClearKeyResult cleared = ScannedQueues.clearKey(queue, key);
     return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
   }
 }

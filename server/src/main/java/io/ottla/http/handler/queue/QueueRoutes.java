@@ -91,9 +91,9 @@ public final class QueueRoutes {
         Services services, Permissions permissions, ServedQueue servedQueue, boolean isChange) {
       Queue queue = servedQueue.queue();
       QueueSettings settings = queue.settings();
-      QueueCounts counts = orProblem(servedQueue.awaitLeaders(ServedQueue::totalCounts));
+      QueueCounts counts = servedQueue.awaitLeaders(ServedQueue::totalCounts);
       FailuresJson failures = FailuresJson.of(servedQueue);
-      LastSeen lastSeen = orProblem(servedQueue.awaitLeaders(ServedQueue::lastSeen));
+      LastSeen lastSeen = servedQueue.awaitLeaders(ServedQueue::lastSeen);
       return new QueueJson(
           queue.name(),
           servedQueue.cluster().name(),
@@ -147,7 +147,7 @@ public final class QueueRoutes {
       boolean stalled,
       Optional<Instant> oldestAt) {
     static CountsJson of(ServedQueue queue) {
-      return of(queue, orProblem(queue.awaitLeaders(ServedQueue::counts)));
+      return of(queue, queue.awaitLeaders(ServedQueue::counts));
     }
 
     static CountsJson of(ServedQueue queue, QueueCounts counts) {
@@ -203,14 +203,17 @@ public final class QueueRoutes {
     String name = fields.requiredText("name");
     List<String> topics = parseTopics(fields);
     QueueSettings settings = parseSettingsUpdate(fields).apply(defaults);
-    return awaitSaved(queues.create(fields.text("cluster"), name, topics, settings, webhook));
+    return awaitSaved(
+        ServiceResult.of(
+            () -> queues.create(fields.text("cluster"), name, topics, settings, webhook)));
   }
 
   /** Waits until a changed queue can be described. Otherwise the error says that it was saved. */
   public static ServedQueue awaitSaved(ServiceResult<ServedQueue> change) {
     ServedQueue saved = orProblem(change);
     String context = saved.queue().name() + " was saved, but not all of its partitions are ready";
-    return orProblem(saved.awaitReady().mapError(error -> error.withContext(context)));
+    return orProblem(
+        ServiceResult.of(() -> saved.awaitReady()).mapError(error -> error.withContext(context)));
   }
 
   /**
@@ -291,8 +294,7 @@ public final class QueueRoutes {
     Optional<String> topic = fields.text("topic");
     boolean includesWebhooks = fields.bool("webhooks").orElse(true);
     List<ServedQueue> selected =
-        orProblem(services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")))
-            .stream()
+        services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")).stream()
             .filter(queue -> includesWebhooks || queue.queue().webhook().isEmpty())
             .filter(queue -> topic.isEmpty() || queue.partition(topic.get(), 0).isPresent())
             .toList();
@@ -355,8 +357,8 @@ public final class QueueRoutes {
     boolean isForced = fields.bool("force").orElse(false);
     var result =
         fields.has("topics")
-            ? queues.alter(queue, parseTopics(fields), change, isForced)
-            : queues.alter(queue, change);
+            ? ServiceResult.of(() -> queues.alter(queue, parseTopics(fields), change, isForced))
+            : ServiceResult.of(() -> queues.alter(queue, change));
     return Reply.json(200, QueueJson.of(services, request.permissions(), awaitSaved(result), true));
   }
 
@@ -364,22 +366,21 @@ public final class QueueRoutes {
     Fields fields = request.fields(Set.of("cluster", "force"));
     boolean isForced = fields.bool("force").orElse(false);
     ServedQueue queue = findQueue(services, request, fields, MANAGE_QUEUE);
-    orProblem(services.queues(request.permissions(), MANAGE_QUEUE).delete(queue, isForced));
+    services.queues(request.permissions(), MANAGE_QUEUE).delete(queue, isForced);
     return Reply.noContent();
   }
 
   private Reply backfill(Request request) {
     ServedQueue queue =
         findQueue(services, request, request.fields(Set.of("cluster")), MANAGE_QUEUE);
-    return Reply.json(200, orProblem(BackfillEvents.run(queue)));
+    return Reply.json(200, BackfillEvents.run(queue));
   }
 
   /** Looks up the queue named in the path and authorizes the action on it. */
   public static ServedQueue findQueue(
       Services services, Request request, Fields fields, Action action) {
-    return orProblem(
-        services
-            .queues(request.permissions(), action)
-            .find(fields.text("cluster"), request.pathParameter(0)));
+    return services
+        .queues(request.permissions(), action)
+        .find(fields.text("cluster"), request.pathParameter(0));
   }
 }

@@ -1,7 +1,5 @@
 package io.ottla.http.handler.registry;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
-
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.HttpErrors;
@@ -11,7 +9,6 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.service.admin.schema.SchemaPlanner;
@@ -137,11 +134,10 @@ record RegistryRequest(Request http, Schemas schemas) {
   }
 
   SchemaRegistry currentRegistry() {
-    return orProblem(schemas.current(cluster()));
+    return schemas.current(cluster());
   }
 
-  <T> ServiceResult<Plan<T>> change(
-      OperationType type, Function<SchemaPlanner, ServiceResult<Plan<T>>> planning) {
+  <T> Plan<T> change(OperationType type, Function<SchemaPlanner, Plan<T>> planning) {
     return schemas.change(cluster(), type, subject(), planning);
   }
 }

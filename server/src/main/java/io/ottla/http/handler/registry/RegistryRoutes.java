@@ -1,7 +1,6 @@
 package io.ottla.http.handler.registry;
 
 import static io.ottla.http.handler.registry.RegistryJson.reply;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.content.schema.SchemaFormat;
 import io.ottla.http.routing.RequestHandler;
@@ -96,7 +95,7 @@ public final class RegistryRoutes {
   /** Returns a handler that only checks that the cluster exists and may be read. */
   private static Handler constant(Object value) {
     return request -> {
-      orProblem(request.schemas().resolve(request.cluster(), _ -> true));
+      request.schemas().resolve(request.cluster(), _ -> true);
       return reply(value);
     };
   }

@@ -1,7 +1,6 @@
 package io.ottla.http.handler.registry;
 
 import static io.ottla.http.handler.registry.RegistryJson.reply;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
@@ -34,7 +33,7 @@ final class SchemaHandlers {
     }
     List<Object> documents = new ArrayList<>();
     for (SubjectVersion version : request.page(matches.stream())) {
-      String text = orProblem(SchemaQueries.text(registry, version.schema(), false));
+      String text = SchemaQueries.text(registry, version.schema(), false);
       documents.add(RegistryJson.version(version, text));
     }
     return reply(documents);
@@ -71,13 +70,13 @@ final class SchemaHandlers {
       return normalized(request, registry, schema).text();
     }
     prepareResponse(request, schema.definition());
-    return orProblem(SchemaQueries.text(registry, schema, wantsSerialized(request)));
+    return SchemaQueries.text(registry, schema, wantsSerialized(request));
   }
 
   private static SchemaDefinition normalized(
       RegistryRequest request, SchemaRegistry registry, RegisteredSchema schema) {
     SchemaDefinition definition =
-        orProblem(SchemaQueries.normalized(registry, schema, wantsSerialized(request)));
+        SchemaQueries.normalized(registry, schema, wantsSerialized(request));
     prepareResponse(request, definition);
     return definition;
   }
@@ -101,11 +100,12 @@ final class SchemaHandlers {
 
   private static SchemaRegistry resolve(RegistryRequest request) {
     int id = request.schemaId();
-    return orProblem(
-        request.schemas().resolve(request.cluster(), registry -> registry.schema(id).isPresent()));
+    return request
+        .schemas()
+        .resolve(request.cluster(), registry -> registry.schema(id).isPresent());
   }
 
   private static RegisteredSchema find(RegistryRequest request, SchemaRegistry registry) {
-    return orProblem(SchemaQueries.schema(registry, request.schemaId()));
+    return SchemaQueries.schema(registry, request.schemaId());
   }
 }

@@ -1,7 +1,6 @@
 package io.ottla.http.handler.registry;
 
 import static io.ottla.http.handler.registry.RegistryJson.reply;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.http.codec.Fields;
 import io.ottla.http.wire.response.Reply;
@@ -75,10 +74,8 @@ final class SettingsHandlers {
           RegistryErrors.INVALID_MODE, "Invalid mode. Use READWRITE, READONLY or IMPORT.");
     }
     boolean force = request.flag("force");
-    orProblem(
-        request.change(
-            OperationType.SCHEMA_CONFIGURE,
-            planner -> planner.setMode(request.subject(), mode, force)));
+    request.change(
+        OperationType.SCHEMA_CONFIGURE, planner -> planner.setMode(request.subject(), mode, force));
     return reply(Map.of(MODE, mode));
   }
 
@@ -89,10 +86,8 @@ final class SettingsHandlers {
 
   private static SchemaPlanner.Plan<SubjectSettings> configure(
       RegistryRequest request, UnaryOperator<SubjectSettings> update) {
-    return orProblem(
-        request.change(
-            OperationType.SCHEMA_CONFIGURE,
-            planner -> planner.configure(request.subject(), update)));
+    return request.change(
+        OperationType.SCHEMA_CONFIGURE, planner -> planner.configure(request.subject(), update));
   }
 
   /** Fails if a subject inherits a setting, unless the request asks for the inherited value. */

@@ -38,8 +38,7 @@ final class SubjectHandlers {
   static Reply versions(RegistryRequest request) {
     boolean includeDeleted = request.flag("deleted") || request.wantsOnlyDeleted();
     List<SubjectVersion> versions =
-        orProblem(
-            SchemaQueries.versions(request.currentRegistry(), request.subject(), includeDeleted));
+        SchemaQueries.versions(request.currentRegistry(), request.subject(), includeDeleted);
     return reply(
         request.page(
             versions.stream().filter(request.versionFilter()).map(SubjectVersion::number)));
@@ -68,17 +67,16 @@ final class SubjectHandlers {
 
   static Reply register(RegistryRequest request) {
     Registration registration = request.registration();
-    var plan = orProblem(request.schemas().register(request.cluster(), registration));
+    var plan = request.schemas().register(request.cluster(), registration);
     return reply(RegistryJson.registered(plan.result(), registration.definition()));
   }
 
   static Reply lookUp(RegistryRequest request) {
     Registration wanted = request.registration();
-    SchemaRegistry registry = orProblem(request.schemas().resolve(request.cluster(), wanted));
+    SchemaRegistry registry = request.schemas().resolve(request.cluster(), wanted);
     SubjectVersion version =
-        orProblem(
-            SchemaQueries.lookUp(
-                registry, wanted.subject(), wanted.definition(), request.flag("deleted")));
+        SchemaQueries.lookUp(
+            registry, wanted.subject(), wanted.definition(), request.flag("deleted"));
     return describe(request, registry, version);
   }
 
@@ -102,18 +100,19 @@ final class SubjectHandlers {
   private static Reply check(
       SchemaRegistry registry, Registration candidate, List<SubjectVersion> versions) {
     List<String> reasons =
-        orProblem(
-            SchemaQueries.incompatibilities(
-                registry, candidate.subject(), candidate.definition(), versions));
+        SchemaQueries.incompatibilities(
+            registry, candidate.subject(), candidate.definition(), versions);
     return reply(new Verdict(reasons.isEmpty(), reasons));
   }
 
   static Reply delete(RegistryRequest request) {
     boolean permanent = request.flag("permanent");
     var result =
-        request.change(
-            OperationType.SCHEMA_DELETE,
-            planner -> planner.deleteSubject(request.subject(), permanent));
+        ServiceResult.of(
+            () ->
+                request.change(
+                    OperationType.SCHEMA_DELETE,
+                    planner -> planner.deleteSubject(request.subject(), permanent)));
     if (result instanceof ServiceResult.Rejected<?>(ServiceError error)) {
 
       throw switch (error.code()) {
@@ -131,10 +130,9 @@ final class SubjectHandlers {
     boolean permanent = request.flag("permanent");
     OptionalInt number = request.versionNumber();
     var plan =
-        orProblem(
-            request.change(
-                OperationType.SCHEMA_DELETE,
-                planner -> planner.deleteVersion(request.subject(), number, permanent)));
+        request.change(
+            OperationType.SCHEMA_DELETE,
+            planner -> planner.deleteVersion(request.subject(), number, permanent));
     return reply(plan.result().getFirst());
   }
 
@@ -149,15 +147,15 @@ final class SubjectHandlers {
     Predicate<SchemaRegistry> isPresent =
         registry ->
             number.isPresent()
-                && SchemaQueries.version(registry, request.subject(), number, false)
+                && ServiceResult.of(
+                        () -> SchemaQueries.version(registry, request.subject(), number, false))
                     instanceof ServiceResult.Ok;
-    return orProblem(request.schemas().resolve(request.cluster(), isPresent));
+    return request.schemas().resolve(request.cluster(), isPresent);
   }
 
   private static SubjectVersion findVersion(
       RegistryRequest request, SchemaRegistry registry, boolean includeDeleted) {
-    return orProblem(
-        SchemaQueries.version(
-            registry, request.subject(), request.versionNumber(), includeDeleted));
+    return SchemaQueries.version(
+        registry, request.subject(), request.versionNumber(), includeDeleted);
   }
 }

@@ -8,6 +8,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
@@ -52,10 +53,10 @@ public final class PostEventItems implements RequestHandler {
 
   private Reply publish(Request request) throws InterruptedException {
     UploadQuery query = UploadQuery.ofItems(request);
-    ProduceStream stream =
-        RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
+    ProduceStream stream = opener.open(request.permissions(), query.streamRequest());
     var budget = new EncodingBudget(request.memory().request());
-    LineParser parser = query.parser().validatedBy(stream::validate);
+    LineParser parser =
+        query.parser().validatedBy(arg0 -> ServiceResult.of(() -> stream.validate(arg0)));
     var skipped = new SkippedLines(stream, query);
     List<NumberedEvent> events =
         JsonItems.read(request.body(), request.bodyLengthBytes(), parser, skipped::trySkip);

@@ -4,7 +4,6 @@ import io.ottla.http.codec.LineParser;
 import io.ottla.http.handler.upload.UploadChunks.Chunk;
 import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
-import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.StreamingRequestHandler;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.response.Reply;
@@ -34,8 +33,7 @@ public final class PostEventLines implements StreamingRequestHandler {
   @FunctionalInterface
   public interface UploadOpener {
     /** Opens the stream that appends the events of one body. */
-    ServiceResult<ProduceStream> open(Permissions permissions, StreamRequest request)
-        throws InterruptedException;
+    ProduceStream open(Permissions permissions, StreamRequest request) throws InterruptedException;
   }
 
   /** Creates a handler that appends events through {@code opener}. */
@@ -46,13 +44,13 @@ public final class PostEventLines implements StreamingRequestHandler {
   @Override
   public Reply handle(Request request, StreamingRequestBody body) throws InterruptedException {
     UploadQuery query = UploadQuery.ofLines(request);
-    ProduceStream stream =
-        RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
+    ProduceStream stream = opener.open(request.permissions(), query.streamRequest());
     stream.waitAtIdLimitWhile(() -> !body.isServerStopping());
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
       UploadChunks chunks = new UploadChunks(memory);
       var skipped = new SkippedLines(stream, query);
-      LineParser parser = query.parser().validatedBy(stream::validate);
+      LineParser parser =
+          query.parser().validatedBy(arg0 -> ServiceResult.of(() -> stream.validate(arg0)));
       body.readAsync(new LineReader(body, parser, skipped, chunks, memory));
       return new Upload(query.streamRequest().topic(), stream, skipped, chunks, body).commit();
     }

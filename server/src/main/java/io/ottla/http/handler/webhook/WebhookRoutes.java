@@ -115,7 +115,7 @@ public final class WebhookRoutes {
 
   private WebhookJson toJson(
       Request request, ServedQueue queue, Map<UUID, Webhook> endpoints, boolean isChange) {
-    Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(List.of(queue)));
+    Map<UUID, AttemptPage> logs = AttemptLogs.summarize(List.of(queue));
     return toJson(request, queue, services.webhooks().state(queue), logs, endpoints, isChange);
   }
 
@@ -179,8 +179,8 @@ public final class WebhookRoutes {
     if (!fields.has("url")) {
       throw fields.missing("url");
     }
-    WebhookUpdate update = orProblem(parseUpdate(fields).madeBy(request.permissions()));
-    Webhook webhook = orProblem(services.webhooks().validate(update, Optional.empty()));
+    WebhookUpdate update = parseUpdate(fields).madeBy(request.permissions());
+    Webhook webhook = services.webhooks().validate(update, Optional.empty());
     ServedQueue queue =
         QueueRoutes.create(
             managedQueues(request), fields, Webhooks.DEFAULT_SETTINGS, Optional.of(webhook));
@@ -228,7 +228,7 @@ public final class WebhookRoutes {
     Page<ServedQueue> page =
         requested.select(isSummary ? Stream.empty() : selected.stream(), QueueRoutes::sortKey);
     List<ServedQueue> listed = ServedQueue.batched(page.items());
-    Map<UUID, AttemptPage> logs = orProblem(AttemptLogs.summarize(listed));
+    Map<UUID, AttemptPage> logs = AttemptLogs.summarize(listed);
     Map<UUID, Webhook> endpoints = managedQueues(request).revealEndpoints(listed);
     List<WebhookJson> webhooks = new ArrayList<>();
     for (ServedQueue queue : listed) {
@@ -267,8 +267,7 @@ public final class WebhookRoutes {
     Predicate<String> containsText = value -> value.toLowerCase(Locale.ROOT).contains(text);
     Optional<String> topic = fields.text("topic");
     Queues managed = managedQueues(request);
-    return orProblem(services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")))
-        .stream()
+    return services.queues(request.permissions(), DESCRIBE).list(fields.text("cluster")).stream()
         .filter(queue -> queue.queue().webhook().isPresent())
         .filter(queue -> topic.isEmpty() || queue.partition(topic.get(), 0).isPresent())
         .filter(
@@ -291,10 +290,10 @@ public final class WebhookRoutes {
     if (generatesSecret && fields.has("secret")) {
       throw fields.invalid("new_secret", "cannot be combined with \"secret\"");
     }
-    WebhookUpdate given = orProblem(parseUpdate(fields).madeBy(request.permissions()));
+    WebhookUpdate given = parseUpdate(fields).madeBy(request.permissions());
     WebhookUpdate update = generatesSecret ? given.withGeneratedSecret() : given;
     ServedQueue queue = find(request, fields, MANAGE_WEBHOOK);
-    orProblem(services.webhooks().validate(update, queue.queue().webhook()));
+    services.webhooks().validate(update, queue.queue().webhook());
     UnaryOperator<Queue> change =
         current ->
             current
@@ -303,15 +302,18 @@ public final class WebhookRoutes {
     boolean isForced = fields.bool("force").orElse(false);
     ServiceResult<ServedQueue> result =
         fields.has("topics")
-            ? managedQueues(request).alter(queue, QueueRoutes.parseTopics(fields), change, isForced)
-            : managedQueues(request).alter(queue, change);
+            ? ServiceResult.of(
+                () ->
+                    managedQueues(request)
+                        .alter(queue, QueueRoutes.parseTopics(fields), change, isForced))
+            : ServiceResult.of(() -> managedQueues(request).alter(queue, change));
     return Reply.json(200, toJson(request, QueueRoutes.awaitSaved(result), true));
   }
 
   private Reply delete(Request request) {
     Fields fields = request.fields(Set.of("cluster", "force"));
     boolean isForced = fields.bool("force").orElse(false);
-    orProblem(managedQueues(request).delete(find(request, fields, MANAGE_WEBHOOK), isForced));
+    managedQueues(request).delete(find(request, fields, MANAGE_WEBHOOK), isForced);
     return Reply.noContent();
   }
 
@@ -326,7 +328,7 @@ public final class WebhookRoutes {
     // A search by id would reveal the ids of events.
     ServedQueue queue = find(request, fields, fields.has("id") ? MANAGE_WEBHOOK : DESCRIBE);
     boolean isManager = managedQueues(request).mayManage(queue);
-    AttemptPage page = orProblem(AttemptLogs.search(selectPartitions(queue, fields), query));
+    AttemptPage page = AttemptLogs.search(selectPartitions(queue, fields), query);
     Optional<String> next =
         page.total() > page.newest().size()
             ? Optional.of(paging.cursorOf(page.newest().getLast().position().key()))
@@ -376,7 +378,7 @@ public final class WebhookRoutes {
     fields.rejectNull("topic", "partition", "offset", "since", "until");
     ServedQueue queue = selectPartitions(find(request, fields, MANAGE_WEBHOOK), fields);
     ResendEvents.Resent resent =
-        orProblem(fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields));
+        (fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields));
     return Reply.json(
         200,
         new ResentJson(
@@ -385,7 +387,7 @@ public final class WebhookRoutes {
             resent.next().map(QueuePosition::key).map(RESEND.of(queue.queue().name())::cursorOf)));
   }
 
-  private static ServiceResult<ResendEvents.Resent> resendOne(ServedQueue queue, Fields fields) {
+  private static ResendEvents.Resent resendOne(ServedQueue queue, Fields fields) {
     if (fields.has("since") || fields.has("until") || fields.has("limit") || fields.has("cursor")) {
       throw fields.invalid("offset", "cannot be combined with a time range");
     }
@@ -396,7 +398,7 @@ public final class WebhookRoutes {
     return ResendEvents.one(queue.partitions().getFirst(), offset);
   }
 
-  private static ServiceResult<ResendEvents.Resent> resendRange(ServedQueue queue, Fields fields) {
+  private static ResendEvents.Resent resendRange(ServedQueue queue, Fields fields) {
     if (!fields.has("since")) {
       throw fields.invalid("since", "or \"offset\" is required");
     }
@@ -423,8 +425,7 @@ public final class WebhookRoutes {
 
   private Reply test(Request request) {
     ServedQueue queue = find(request, request.fields(CLUSTER_FIELD), MANAGE_WEBHOOK);
-    return Reply.json(
-        200, AttemptJson.ofTest(orProblem(services.webhooks().sendTestMessage(queue))));
+    return Reply.json(200, AttemptJson.ofTest(services.webhooks().sendTestMessage(queue)));
   }
 
   private Queues managedQueues(Request request) {

@@ -1,7 +1,5 @@
 package io.ottla.http.handler.webhook;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
-
 import io.ottla.http.codec.Fields;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.queue.QueueHealth;
@@ -76,7 +74,7 @@ final class WebhookSummary {
       lagByTopic.merge(webhook.cluster().name() + "/" + topic.name(), backlogOf(counts), Math::max);
       total = total.plus(counts);
     }
-    QueueHealth health = orProblem(QueueHealth.query(webhook, total));
+    QueueHealth health = QueueHealth.query(webhook, total);
     String condition =
         state == WebhookState.SENDING || health.isLoss() ? health.publicName() : state.text();
     conditionsById.put(webhook.queue().id(), condition);
@@ -84,7 +82,7 @@ final class WebhookSummary {
   }
 
   private static QueueCounts countsOf(ServedQueue webhook) {
-    return orProblem(webhook.awaitLeaders(ServedQueue::counts));
+    return webhook.awaitLeaders(ServedQueue::counts);
   }
 
   private static long backlogOf(QueueCounts counts) {

@@ -54,8 +54,9 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
         call.budget().step();
         ServiceResult<ApiError> result =
             System.nanoTime() - deadlineNanos > 0
-                ? Administration.timedOut()
-                : Administration.authorize(call, topic.name()).then(_ -> reassign(call, topic));
+                ? ServiceResult.of(() -> Administration.timedOut())
+                : ServiceResult.of(() -> Administration.authorize(call, topic.name()))
+                    .then(_ -> ServiceResult.of(() -> reassign(call, topic)));
         response.responses().add(toResponse(topic, result));
       }
     }
@@ -85,20 +86,20 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
     return response;
   }
 
-  private static ServiceResult<ApiError> reassign(
+  private static ApiError reassign(
       Call<AlterPartitionReassignmentsRequestData> call, ReassignableTopic request) {
     ServingCluster cluster = call.broker().cluster();
     if (!cluster.awaitCurrentView()) {
-      return ServiceResult.rejected(cluster.staleViewError());
+      throw cluster.staleViewError().exception();
     }
     Topic topic = cluster.view().topic(request.name()).orElse(null);
     List<ReassignablePartition> targets = request.partitions();
     if (topic == null
         || !targets.stream().allMatch(target -> topic.hasPartition(target.partitionIndex()))) {
-      return ServiceResult.ok(new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION));
+      return new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
     if (targets.stream().anyMatch(target -> target.replicas() == null)) {
-      return ServiceResult.ok(new ApiError(Errors.NO_REASSIGNMENT_IN_PROGRESS));
+      return new ApiError(Errors.NO_REASSIGNMENT_IN_PROGRESS);
     }
     Brokers brokers = Brokers.of(call.broker());
     var placement = new TopicPartitions(cluster, brokers);
@@ -107,20 +108,19 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
         .allMatch(
             target ->
                 target.replicas().equals(current.get(target.partitionIndex()).replicaNodes()))) {
-      return ServiceResult.ok(ApiError.NONE);
+      return ApiError.NONE;
     }
     Set<Integer> knownIds = new HashSet<>(placement.replicaIds());
     brokers.listed().forEach(broker -> knownIds.add(broker.id()));
     int factor = targets.getFirst().replicas().size();
     if (factor == current.getFirst().replicaNodes().size()
         || !assignsAllPartitions(targets, factor, topic, knownIds)) {
-      return ServiceResult.ok(UNSUPPORTED_MOVE);
+      return UNSUPPORTED_MOVE;
     }
     if (!call.body().allowReplicationFactorChange()) {
-      return ServiceResult.ok(
-          new ApiError(
-              Errors.INVALID_REPLICATION_FACTOR,
-              "the request does not allow changing the replication factor"));
+      return new ApiError(
+          Errors.INVALID_REPLICATION_FACTOR,
+          "the request does not allow changing the replication factor");
     }
     var change =
         TopicRequest.of(
@@ -128,7 +128,8 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
             topic.name(),
             OptionalInt.empty(),
             config -> config.withDeclaredReplicas(factor));
-    return call.services().topics().alter(change).map(_ -> ApiError.NONE);
+    call.services().topics().alter(change);
+    return ApiError.NONE;
   }
 
   /**

@@ -78,7 +78,7 @@ public final class AutoTopicCreation {
     }
     String cluster = call.broker().cluster().name();
     var request = TopicRequest.of(Optional.of(cluster), topic);
-    return switch (call.services().topics().create(request)) {
+    return switch (ServiceResult.of(() -> call.services().topics().create(request))) {
       case ServiceResult.Ok<TopicDescription> _ -> {
         LOG.info(
             "created topic on first use (kafka.auto_create_topics): cluster={} topic={}",

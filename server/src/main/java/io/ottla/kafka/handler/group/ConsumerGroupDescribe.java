@@ -56,9 +56,11 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
       return errorResult(groupId, coordinatorError.get(), coordinatorError.get().message());
     }
     var result =
-        call.services()
-            .coordinatedGroups(call.permissions())
-            .describe(call.broker().cluster(), groupId);
+        ServiceResult.of(
+            () ->
+                call.services()
+                    .coordinatedGroups(call.permissions())
+                    .describe(call.broker().cluster(), groupId));
     return switch (result) {
       case ServiceResult.Rejected<CoordinatedGroup>(ServiceError error) ->
           errorResult(groupId, GroupErrors.of(error.code()), error.detail());

@@ -61,9 +61,11 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
     String memberId = body.memberId().isEmpty() ? Uuid.randomUuid().toString() : body.memberId();
     ConsumerRequest request = toRequest(call, memberId, assignor);
     var result =
-        call.services()
-            .groupMembership(call.permissions())
-            .heartbeat(call.broker().cluster(), request);
+        ServiceResult.of(
+            () ->
+                call.services()
+                    .groupMembership(call.permissions())
+                    .heartbeat(call.broker().cluster(), request));
     fullGroups.report(body.groupId(), result);
     if (result instanceof ServiceResult.Rejected<?>(ServiceError failure)) {
       return errorResponse(errorOf(failure), failure.detail());

@@ -49,11 +49,17 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
             ? AuditedOperation.begin(OperationType.QUEUE_DELETE, groupId)
                 .in(cluster.name())
                 .endIfRejected(
-                    queues
-                        .find(cluster, groupId)
-                        .then(call.services().shareMembers()::requireNoMembers))
-                .then(queue -> queues.delete(queue, /* isForced= */ false))
-            : call.services().coordinatedGroups(call.permissions()).delete(cluster, groupId);
+                    ServiceResult.of(() -> queues.find(cluster, groupId))
+                        .then(
+                            arg0 ->
+                                ServiceResult.of(
+                                    () -> call.services().shareMembers().requireNoMembers(arg0))))
+                .then(
+                    queue ->
+                        ServiceResult.ofVoid(() -> queues.delete(queue, /* isForced= */ false)))
+            : ServiceResult.ofVoid(
+                () ->
+                    call.services().coordinatedGroups(call.permissions()).delete(cluster, groupId));
     return switch (result) {
       case ServiceResult.Ok<Done> _ -> Errors.NONE;
       case ServiceResult.Rejected<Done>(ServiceError error) -> GroupErrors.of(error.code());

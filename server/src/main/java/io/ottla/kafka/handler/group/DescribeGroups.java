@@ -50,9 +50,11 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
       return new DescribedGroup().setGroupId(groupId).setErrorCode(coordinatorError.get().code());
     }
     var result =
-        call.services()
-            .coordinatedGroups(call.permissions())
-            .describe(call.broker().cluster(), groupId);
+        ServiceResult.of(
+            () ->
+                call.services()
+                    .coordinatedGroups(call.permissions())
+                    .describe(call.broker().cluster(), groupId));
     return switch (result) {
       case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
           describe(call, group)

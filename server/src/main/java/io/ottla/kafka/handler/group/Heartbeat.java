@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import java.util.Optional;
@@ -34,8 +35,10 @@ final class Heartbeat implements Handler<HeartbeatRequestData> {
             new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId())),
             body.generationId());
     return GroupErrors.of(
-        call.services()
-            .groupMembership(call.permissions())
-            .heartbeat(call.broker().cluster(), request));
+        ServiceResult.of(
+            () ->
+                call.services()
+                    .groupMembership(call.permissions())
+                    .heartbeat(call.broker().cluster(), request)));
   }
 }

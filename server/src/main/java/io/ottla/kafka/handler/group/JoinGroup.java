@@ -4,6 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
@@ -65,7 +66,7 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
         call.services().groupMembership(call.permissions()).join(call.broker().cluster(), request);
     return new Response.Detached(
         () -> {
-          var result = reply.await();
+          var result = ServiceResult.of(() -> reply.await());
           fullGroups.report(group, result);
           Errors error = GroupErrors.of(result);
           return GroupErrors.value(result)

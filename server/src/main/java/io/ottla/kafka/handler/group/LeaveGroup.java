@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.classic.KafkaGroupError;
@@ -44,7 +45,11 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
                             m.memberId(), Optional.ofNullable(m.groupInstanceId())))
                 .toList());
     var result =
-        call.services().groupMembership(call.permissions()).leave(call.broker().cluster(), request);
+        ServiceResult.of(
+            () ->
+                call.services()
+                    .groupMembership(call.permissions())
+                    .leave(call.broker().cluster(), request));
     Errors error = GroupErrors.of(result);
     List<Optional<KafkaGroupError>> results =
         GroupErrors.value(result).map(LeaveResult::results).orElse(List.of());

@@ -31,9 +31,11 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
       if (!call.broker().isLeaderOf(dataGroup.number())) {
         continue;
       }
-      switch (call.services()
-          .coordinatedGroups(call.permissions())
-          .list(call.broker().cluster(), dataGroup.number())) {
+      switch (ServiceResult.of(
+          () ->
+              call.services()
+                  .coordinatedGroups(call.permissions())
+                  .list(call.broker().cluster(), dataGroup.number()))) {
         case ServiceResult.Rejected<List<CoordinatedGroup>>(ServiceError error) -> {
           return new Response.Ready(
               new ListGroupsResponse(

@@ -54,9 +54,8 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
     var member = new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId()));
     var request =
         new KafkaCommitRequest(body.groupId(), member, body.generationIdOrMemberEpoch(), commits);
-    return switch (call.services()
-        .groupOffsets(call.permissions())
-        .commit(names.cluster(), request)) {
+    return switch (ServiceResult.of(
+        () -> call.services().groupOffsets(call.permissions()).commit(names.cluster(), request))) {
       case ServiceResult.Rejected<CommitOutcome>(ServiceError failure) ->
           buildResponse(body, _ -> GroupErrors.of(failure.code()));
       case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) -> {

@@ -4,6 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -43,9 +44,11 @@ final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
                       new NamedTopicPartition(topic.name(), partition.partitionIndex())));
     }
     var result =
-        call.services()
-            .groupOffsets(call.permissions())
-            .deleteOffsets(call.broker().cluster(), request.groupId(), partitions);
+        ServiceResult.of(
+            () ->
+                call.services()
+                    .groupOffsets(call.permissions())
+                    .deleteOffsets(call.broker().cluster(), request.groupId(), partitions));
     return new Response.Ready(
         new OffsetDeleteResponse(
             GroupErrors.value(result)

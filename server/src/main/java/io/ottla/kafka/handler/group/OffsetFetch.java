@@ -96,7 +96,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
     if (unstable.isEmpty()) {
       return response.setErrorCode(Errors.NOT_COORDINATOR.code());
     }
-    return switch (offsets.fetch(names.cluster(), group.groupId())) {
+    return switch (ServiceResult.of(() -> offsets.fetch(names.cluster(), group.groupId()))) {
       case ServiceResult.Rejected<SortedMap<NamedTopicPartition, CommittedOffset>>(
               ServiceError error) ->
           response.setErrorCode(GroupErrors.of(error.code()).code());

@@ -4,6 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
@@ -57,7 +58,11 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
             Optional.ofNullable(body.protocolName()),
             assignments);
     var result =
-        call.services().groupMembership(call.permissions()).sync(call.broker().cluster(), request);
+        ServiceResult.of(
+            () ->
+                call.services()
+                    .groupMembership(call.permissions())
+                    .sync(call.broker().cluster(), request));
     fullGroups.report(body.groupId(), result);
     return new Response.Ready(
         new SyncGroupResponse(

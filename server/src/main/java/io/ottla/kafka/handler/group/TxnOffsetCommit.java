@@ -79,14 +79,16 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
     }
     ProducerKey producer = new ProducerKey(body.producerId(), body.producerEpoch());
     ServiceResult<WritePermit> permitResult =
-        call.services()
-            .kafkaTransactions(call.permissions())
-            .acquireWritePermit(
-                cluster,
-                body.transactionalId(),
-                producer,
-                GroupCoordinators.dataGroupOf(body.groupId(), cluster.coordinatorCount()),
-                call.version() >= IMPLICIT_BEGIN_VERSION);
+        ServiceResult.of(
+            () ->
+                call.services()
+                    .kafkaTransactions(call.permissions())
+                    .acquireWritePermit(
+                        cluster,
+                        body.transactionalId(),
+                        producer,
+                        GroupCoordinators.dataGroupOf(body.groupId(), cluster.coordinatorCount()),
+                        call.version() >= IMPLICIT_BEGIN_VERSION));
     Errors writeError =
         TransactionErrors.ofWrite(
             permitResult, Errors.COORDINATOR_LOAD_IN_PROGRESS, call.version() >= ABORTABLE_VERSION);
@@ -101,9 +103,12 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
             commits);
     return switch (permitResult.then(
         permit ->
-            call.services()
-                .groupOffsets(call.permissions())
-                .commitInTransaction(cluster, request, producer, permit.transactionNumber()))) {
+            ServiceResult.of(
+                () ->
+                    call.services()
+                        .groupOffsets(call.permissions())
+                        .commitInTransaction(
+                            cluster, request, producer, permit.transactionNumber())))) {
       case ServiceResult.Rejected<CommitOutcome>(ServiceError error) ->
           _ -> GroupErrors.of(error.code());
       // Producers handle fewer group errors than consumers do.

@@ -38,7 +38,8 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
     String cluster = call.broker().cluster().name();
     return new Response.Ready(
         new InitProducerIdResponse(
-            switch (call.services().allocateProducerId(call.permissions()).allocate(cluster)) {
+            switch (ServiceResult.of(
+                () -> call.services().allocateProducerId(call.permissions()).allocate(cluster))) {
               case ServiceResult.Ok<Long>(Long id) ->
                   response.setProducerId(id).setProducerEpoch((short) 0);
               case ServiceResult.Rejected<Long>(ServiceError error) ->
@@ -60,13 +61,16 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
                 .filter(previous -> previous.producerId() >= 0),
             request.transactionTimeoutMs());
     ServiceResult<TransactionOutcome> result =
-        TransactionErrors.runIfCoordinator(
-            call.broker(),
-            request.transactionalId(),
+        ServiceResult.of(
             () ->
-                call.services()
-                    .kafkaTransactions(call.permissions())
-                    .initProducer(call.broker().cluster(), request.transactionalId(), command));
+                TransactionErrors.runIfCoordinator(
+                    call.broker(),
+                    request.transactionalId(),
+                    () ->
+                        call.services()
+                            .kafkaTransactions(call.permissions())
+                            .initProducer(
+                                call.broker().cluster(), request.transactionalId(), command)));
     Errors error = TransactionErrors.ofCommand(result, call.version() >= PRODUCER_FENCED_VERSION);
     if (error == Errors.NONE
         && result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)) {

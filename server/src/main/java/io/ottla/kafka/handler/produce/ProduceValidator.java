@@ -72,7 +72,7 @@ final class ProduceValidator {
 
   /** Selects the topic whose partitions are validated next. */
   void beginTopic(TopicProduceData topicData) {
-    currentTopic = findTopic(topicData);
+    currentTopic = ServiceResult.of(() -> findTopic(topicData));
   }
 
   /** Validates that this broker accepts writes for the partition, and then validates the batch. */
@@ -84,7 +84,7 @@ final class ProduceValidator {
     };
   }
 
-  private ServiceResult<Topic> findTopic(TopicProduceData topicData) {
+  private Topic findTopic(TopicProduceData topicData) {
     if (version < TOPIC_ID_VERSION) {
       return appendService.writableTopic(broker.cluster(), topicData.name());
     }
@@ -194,14 +194,16 @@ final class ProduceValidator {
             new GroupWriter(
                 dataGroup, new ProducerKey(header.producerId(), header.producerEpoch())),
             writer ->
-                call.services()
-                    .kafkaTransactions(call.permissions())
-                    .acquireWritePermit(
-                        broker.cluster(),
-                        transactionalId,
-                        writer.producer(),
-                        dataGroup,
-                        version >= IMPLICIT_BEGIN_VERSION));
+                ServiceResult.of(
+                    () ->
+                        call.services()
+                            .kafkaTransactions(call.permissions())
+                            .acquireWritePermit(
+                                broker.cluster(),
+                                transactionalId,
+                                writer.producer(),
+                                dataGroup,
+                                version >= IMPLICIT_BEGIN_VERSION)));
     Errors error =
         TransactionErrors.ofWrite(
             permitResult, Errors.NOT_ENOUGH_REPLICAS, version >= ABORTABLE_VERSION);

@@ -146,8 +146,9 @@ final class ShareFetch {
   /** Resolves the queue and the share session, and advances its epoch, or sets {@code error}. */
   private void findSession(@Nullable String group, @Nullable String member, int requestEpoch) {
     epoch = requestEpoch;
-    switch (ShareGroups.findQueue(call, group == null ? "" : group, Action.CONSUME)
-        .then(ServedQueue::requireNotWebhook)) {
+    switch (ServiceResult.of(
+            () -> ShareGroups.findQueue(call, group == null ? "" : group, Action.CONSUME))
+        .then(arg0 -> ServiceResult.of(() -> arg0.requireNotWebhook()))) {
       case ServiceResult.Rejected<ServedQueue>(ServiceError failure) ->
           error =
               failure.code() == ErrorCode.FORBIDDEN
@@ -308,7 +309,9 @@ final class ShareFetch {
     for (QueuePartition partition : served.partitions()) {
       List<Ack> partitionAcks = acks.getOrDefault(partition.id(), List.of());
       if (!partitionAcks.isEmpty()) {
-        var _ = partition.ack(partitionAcks); // On failure, the records are redelivered.
+        var _ =
+            ServiceResult.of(
+                () -> partition.ack(partitionAcks)); // On failure, the records are redelivered.
       }
     }
   }

@@ -14,6 +14,7 @@ import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
@@ -82,7 +83,7 @@ public final class ShareGroups {
         Api.of(ApiKeys.DELETE_SHARE_GROUP_OFFSETS, 0, 0, ShareOffsets::delete));
   }
 
-  static ServiceResult<ServedQueue> findQueue(Call<?> call, String group, Action action) {
+  static ServedQueue findQueue(Call<?> call, String group, Action action) {
     return call.services().queues(call.permissions(), action).find(call.broker().cluster(), group);
   }
 
@@ -90,11 +91,12 @@ public final class ShareGroups {
    * Returns the queue service for the principal, or an error if this broker is not the group's
    * coordinator.
    */
-  static ServiceResult<Queues> queuesIfCoordinator(Call<?> call, String group, Action action) {
-    return GroupErrors.checkCoordinator(call.broker(), group).isPresent()
-        ? ServiceResult.rejected(
-            ErrorCode.COORDINATOR_CHANGED, "this broker is not the coordinator for the group")
-        : ServiceResult.ok(call.services().queues(call.permissions(), action));
+  static Queues queuesIfCoordinator(Call<?> call, String group, Action action) {
+    if (GroupErrors.checkCoordinator(call.broker(), group).isPresent()) {
+      throw new ServiceException(
+          ErrorCode.COORDINATOR_CHANGED, "this broker is not the coordinator for the group");
+    }
+    return call.services().queues(call.permissions(), action);
   }
 
   /**
@@ -121,8 +123,8 @@ public final class ShareGroups {
             .setHeartbeatIntervalMs(HEARTBEAT_INTERVAL_MS);
     var assignment = new ShareGroupHeartbeatResponseData.Assignment();
     var result =
-        queuesIfCoordinator(call, request.groupId(), Action.CONSUME)
-            .then(queues -> updateMembership(call, queues));
+        ServiceResult.of(() -> queuesIfCoordinator(call, request.groupId(), Action.CONSUME))
+            .then(queues -> ServiceResult.of(() -> updateMembership(call, queues)));
     for (Topic topic :
         valueOrSetError(result, response::setErrorCode, response::setErrorMessage)
             .orElse(List.of())) {
@@ -142,7 +144,7 @@ public final class ShareGroups {
    * Registers or removes a member, and adds its subscribed topics to the queue. Returns the
    * subscribed topics that exist.
    */
-  private static ServiceResult<List<Topic>> updateMembership(
+  private static List<Topic> updateMembership(
       Call<ShareGroupHeartbeatRequestData> call, Queues queues) {
     ServingCluster cluster = call.broker().cluster();
     ShareMembers members = call.services().shareMembers();
@@ -150,21 +152,16 @@ public final class ShareGroups {
     Owner owner = call.permissions().owner();
     String memberId = call.body().memberId();
     if (call.body().memberEpoch() < 0) {
-      return queues
-          .find(cluster, group)
-          .then(
-              _ -> {
-                members.put(cluster, group, owner, memberId, null);
-                return ServiceResult.ok(List.of());
-              });
+      queues.find(cluster, group);
+      members.put(cluster, group, owner, memberId, null);
+      return List.of();
     }
     List<String> topicNames =
         Optional.ofNullable(call.body().subscribedTopicNames())
             .or(() -> members.find(cluster, group, owner, memberId).map(ShareMember::topics))
             .orElse(null);
     if (topicNames == null) {
-      return ServiceResult.rejected(
-          ErrorCode.CONSUMER_NOT_FOUND, "unknown member; rejoin the group");
+      throw new ServiceException(ErrorCode.CONSUMER_NOT_FOUND, "unknown member; rejoin the group");
     }
     List<Topic> topics =
         topicNames.stream()
@@ -173,18 +170,14 @@ public final class ShareGroups {
             .toList();
     String host = call.client().address().toString();
 
-    return queues
-        .createOrUpdate(cluster, group, topicNames, queue -> queue)
-        .then(
-            _ -> {
-              members.put(
-                  cluster,
-                  group,
-                  owner,
-                  memberId,
-                  new ShareMember(memberId, call.client().id(), host, topicNames));
-              return ServiceResult.ok(topics);
-            });
+    queues.createOrUpdate(cluster, group, topicNames, queue -> queue);
+    members.put(
+        cluster,
+        group,
+        owner,
+        memberId,
+        new ShareMember(memberId, call.client().id(), host, topicNames));
+    return topics;
   }
 
   private static List<Integer> partitions(Topic topic, RequestBudget budget) {
@@ -199,8 +192,8 @@ public final class ShareGroups {
       call.budget().step();
       DescribedGroup group = new DescribedGroup().setGroupId(name);
       var result =
-          queuesIfCoordinator(call, name, Action.DESCRIBE)
-              .then(queues -> queues.find(call.broker().cluster(), name));
+          ServiceResult.of(() -> queuesIfCoordinator(call, name, Action.DESCRIBE))
+              .then(queues -> ServiceResult.of(() -> queues.find(call.broker().cluster(), name)));
       valueOrSetError(result, group::setErrorCode, group::setErrorMessage)
           .ifPresent(queue -> describeGroup(group, call, queue));
       response.groups().add(group);
@@ -262,7 +255,8 @@ public final class ShareGroups {
     int operations =
         GroupOperations.of(call.broker(), call.client(), group.groupId(), includeOperations);
     if (includeOperations
-        && findQueue(call, group.groupId(), Action.MANAGE_QUEUE) instanceof ServiceResult.Ok) {
+        && ServiceResult.of(() -> findQueue(call, group.groupId(), Action.MANAGE_QUEUE))
+            instanceof ServiceResult.Ok) {
       operations |= GroupOperations.DELETE;
     }
     group

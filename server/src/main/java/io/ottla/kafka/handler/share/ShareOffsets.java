@@ -62,9 +62,12 @@ final class ShareOffsets {
       }
       call.budget().step();
       var lookup =
-          queuesIfCoordinator(call, requested.groupId(), Action.DESCRIBE)
-              .then(queues -> queues.find(call.broker().cluster(), requested.groupId()))
-              .then(ServedQueue::awaitReady);
+          ServiceResult.of(() -> queuesIfCoordinator(call, requested.groupId(), Action.DESCRIBE))
+              .then(
+                  queues ->
+                      ServiceResult.of(
+                          () -> queues.find(call.broker().cluster(), requested.groupId())))
+              .then(arg0 -> ServiceResult.of(() -> arg0.awaitReady()));
       valueOrSetError(lookup, group::setErrorCode, group::setErrorMessage)
           .ifPresent(
               queue -> {
@@ -120,9 +123,11 @@ final class ShareOffsets {
     List<String> topicNames =
         call.body().topics().stream().map(topic -> topic.topicName()).toList();
     var lookup =
-        queuesIfCoordinator(call, group, Action.MANAGE_QUEUE)
-            .then(queues -> addTopicsIfNoMembers(call, queues, group, topicNames))
-            .then(ServedQueue::awaitReady);
+        ServiceResult.of(() -> queuesIfCoordinator(call, group, Action.MANAGE_QUEUE))
+            .then(
+                queues ->
+                    ServiceResult.of(() -> addTopicsIfNoMembers(call, queues, group, topicNames)))
+            .then(arg1 -> ServiceResult.of(() -> arg1.awaitReady()));
     Optional<ServedQueue> queue =
         valueOrSetError(lookup, response::setErrorCode, response::setErrorMessage);
     Set<QueueKey> seen = new HashSet<>();
@@ -153,24 +158,22 @@ final class ShareOffsets {
   }
 
   private static ApiError reset(QueuePartition partition, long offset) {
-    return partition.reset(offset) instanceof ServiceResult.Rejected<?>(ServiceError error)
+    return ServiceResult.ofVoid(() -> partition.reset(offset))
+            instanceof ServiceResult.Rejected<?>(ServiceError error)
         ? new ApiError(
             error.code().retriable() ? Errors.REQUEST_TIMED_OUT : ErrorCodes.of(error.code()),
             error.detail())
         : ApiError.NONE;
   }
 
-  private static ServiceResult<ServedQueue> addTopicsIfNoMembers(
+  private static ServedQueue addTopicsIfNoMembers(
       Call<?> call, Queues queues, String group, List<String> topics) {
     ServingCluster cluster = call.broker().cluster();
-    return queues
-        .createOrUpdate(cluster, group, List.of(), unchanged -> unchanged)
-        .then(
-            queue ->
-                queue
-                    .beginAudit(OperationType.QUEUE_RESET)
-                    .endIfRejected(call.services().shareMembers().requireNoMembers(queue)))
-        .then(_ -> queues.createOrUpdate(cluster, group, topics, unchanged -> unchanged));
+    ServedQueue queue = queues.createOrUpdate(cluster, group, List.of(), unchanged -> unchanged);
+    queue
+        .beginAudit(OperationType.QUEUE_RESET)
+        .precheck(() -> call.services().shareMembers().requireNoMembers(queue));
+    return queues.createOrUpdate(cluster, group, topics, unchanged -> unchanged);
   }
 
   /**
@@ -188,8 +191,10 @@ final class ShareOffsets {
             current.with(
                 current.sources().stream().filter(s -> !removed.contains(s.topic())).toList());
     var result =
-        queuesIfCoordinator(call, group, Action.MANAGE_QUEUE)
-            .then(queues -> alterIfNoMembers(call, queues, group, removeTopics));
+        ServiceResult.of(() -> queuesIfCoordinator(call, group, Action.MANAGE_QUEUE))
+            .then(
+                queues ->
+                    ServiceResult.of(() -> alterIfNoMembers(call, queues, group, removeTopics)));
     if (valueOrSetError(result, response::setErrorCode, response::setErrorMessage).isPresent()) {
       for (String name : topicNames) {
         response.responses().add(new DeleteShareGroupOffsetsResponseTopic().setTopicName(name));
@@ -198,13 +203,14 @@ final class ShareOffsets {
     return new Response.Ready(new DeleteShareGroupOffsetsResponse(response));
   }
 
-  private static ServiceResult<ServedQueue> alterIfNoMembers(
+  private static ServedQueue alterIfNoMembers(
       Call<?> call, Queues queues, String group, UnaryOperator<Queue> change) {
     ServingCluster cluster = call.broker().cluster();
-    return AuditedOperation.begin(OperationType.QUEUE_ALTER, group)
-        .in(cluster.name())
-        .endIfRejected(
-            queues.find(cluster, group).then(call.services().shareMembers()::requireNoMembers))
-        .then(queue -> queues.alter(queue, change));
+    ServedQueue queue =
+        AuditedOperation.begin(OperationType.QUEUE_ALTER, group)
+            .in(cluster.name())
+            .precheck(
+                () -> call.services().shareMembers().requireNoMembers(queues.find(cluster, group)));
+    return queues.alter(queue, change);
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authorization.Action;
@@ -59,23 +60,26 @@ public final class Administration {
   }
 
   /** Like {@link #authorize}, but also rejects the request if the controller is on another node. */
-  static ServiceResult<String> authorizeOnController(Call<?> call, String topic) {
-    return call.broker().isControllerRemote()
-        ? ServiceResult.rejected(ErrorCode.COORDINATOR_CHANGED, "the controller is on another node")
-        : authorize(call, topic);
+  static String authorizeOnController(Call<?> call, String topic) {
+    if (call.broker().isControllerRemote()) {
+      throw new ServiceException(
+          ErrorCode.COORDINATOR_CHANGED, "the controller is on another node");
+    }
+    return authorize(call, topic);
   }
 
   /**
    * Returns the topic name if the principal may create, alter and delete the topic, or else an
    * error.
    */
-  public static ServiceResult<String> authorize(Call<?> call, String topic) {
+  public static String authorize(Call<?> call, String topic) {
     AuthorizationContext authorization =
         new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE);
-    return authorization
-        .checkTopic(call.broker().cluster().name(), topic, Optional.empty())
+    return ServiceResult.errorOf(
+            () -> authorization.checkTopic(call.broker().cluster().name(), topic, Optional.empty()))
         .<ServiceResult<String>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(topic));
+        .orElseGet(() -> ServiceResult.ok(topic))
+        .orThrow();
   }
 
   /** Returns the name of the listener's cluster, as the optional argument that services expect. */
@@ -84,7 +88,7 @@ public final class Administration {
   }
 
   /** Describes the listener's cluster, or returns an error if the principal has no access to it. */
-  static ServiceResult<ClusterDescription> describeCluster(Call<?> call) {
+  static ClusterDescription describeCluster(Call<?> call) {
     UUID id = call.broker().cluster().publicId();
     return call.services().describeClusters(call.permissions()).describeAll().stream()
         .filter(cluster -> cluster.clusterId().equals(id))
@@ -93,7 +97,8 @@ public final class Administration {
         .orElseGet(
             () ->
                 ServiceResult.rejected(
-                    ErrorCode.FORBIDDEN, "not authorized to access this cluster"));
+                    ErrorCode.FORBIDDEN, "not authorized to access this cluster"))
+        .orThrow();
   }
 
   /**
@@ -105,14 +110,14 @@ public final class Administration {
   }
 
   /** Returns the error for a change that was not attempted because the deadline had passed. */
-  public static <T> ServiceResult<T> timedOut() {
-    return ServiceResult.rejected(
+  public static <T> T timedOut() {
+    throw new ServiceException(
         ErrorCode.NOT_READY, "the request timed out before this change was started");
   }
 
   /** Returns the error for an item that appears more than once in a request. */
-  static <T> ServiceResult<T> duplicateEntry() {
-    return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "duplicate entry in the request");
+  static <T> T duplicateEntry() {
+    throw new ServiceException(ErrorCode.INVALID_REQUEST, "duplicate entry in the request");
   }
 
   /**

@@ -50,14 +50,17 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
     return new Response.Ready(new AlterConfigsResponse(response));
   }
 
-  private static ServiceResult<TopicConfig> replaceConfig(
-      AlterConfigsResource resource, TopicConfig current) {
+  private static TopicConfig replaceConfig(AlterConfigsResource resource, TopicConfig current) {
     ServiceResult<TopicConfig> config = ServiceResult.ok(current.withoutOverrides());
     for (AlterableConfig setting : resource.configs()) {
       if (setting.value() != null) {
-        config = config.then(before -> TopicSettings.set(before, setting.name(), setting.value()));
+        config =
+            config.then(
+                before ->
+                    ServiceResult.of(
+                        () -> TopicSettings.set(before, setting.name(), setting.value())));
       }
     }
-    return config;
+    return config.orThrow();
   }
 }

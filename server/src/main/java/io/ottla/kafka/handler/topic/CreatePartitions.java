@@ -55,22 +55,23 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
     }
     ServiceResult<Done> outcome =
         System.nanoTime() - deadlineNanos > 0
-            ? Administration.timedOut()
-            : Administration.authorizeOnController(call, topic.name())
-                .then(name -> alter(call, topic));
+            ? ServiceResult.of(() -> Administration.timedOut())
+            : ServiceResult.of(() -> Administration.authorizeOnController(call, topic.name()))
+                .then(name -> ServiceResult.ofVoid(() -> alter(call, topic)));
     return outcome instanceof ServiceResult.Rejected<Done>(ServiceError error)
         ? result.setErrorCode(Administration.errorOf(error).code()).setErrorMessage(error.detail())
         : result;
   }
 
-  private static ServiceResult<Done> alter(
-      Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic) {
+  private static void alter(Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic) {
     Topics topics = call.services().topics();
     var request =
         TopicRequest.increasePartitions(
             Administration.clusterName(call), topic.name(), topic.count());
-    return call.body().validateOnly()
-        ? topics.planner().validateAlter(request)
-        : topics.alter(request).then(altered -> ServiceResult.ok(Done.DONE));
+    if (call.body().validateOnly()) {
+      topics.planner().validateAlter(request);
+    } else {
+      topics.alter(request);
+    }
   }
 }

@@ -60,8 +60,9 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
     }
     ServiceResult<List<TrimmedPartition>> trimResult =
         System.nanoTime() - deadlineNanos > 0
-            ? Administration.timedOut()
-            : Administration.authorize(call, topicName).then(_ -> trim(call, topicName, partition));
+            ? ServiceResult.of(() -> Administration.timedOut())
+            : ServiceResult.of(() -> Administration.authorize(call, topicName))
+                .then(_ -> ServiceResult.of(() -> trim(call, topicName, partition)));
     return switch (trimResult) {
       case ServiceResult.Ok<List<TrimmedPartition>>(List<TrimmedPartition> partitions) ->
           result.setLowWatermark(partitions.getFirst().startOffset());
@@ -88,7 +89,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
     return partition.offset() < HIGH_WATERMARK ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
   }
 
-  private static ServiceResult<List<TrimmedPartition>> trim(
+  private static List<TrimmedPartition> trim(
       Call<DeleteRecordsRequestData> call, String topicName, DeleteRecordsPartition partition) {
     return call.services()
         .trimTopic()

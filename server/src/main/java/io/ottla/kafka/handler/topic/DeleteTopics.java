@@ -51,7 +51,7 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
           .setErrorMessage("specify exactly one of topic name and topic id");
     }
     if (System.nanoTime() - deadlineNanos > 0) {
-      return withOutcome(result, Administration.<Done>timedOut());
+      return withOutcome(result, ServiceResult.of(() -> Administration.<Done>timedOut()));
     }
     if (isById) {
       Optional<Topic> existing =
@@ -65,8 +65,14 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
     }
     return withOutcome(
         result,
-        Administration.authorizeOnController(call, result.name())
-            .then(name -> call.services().topics().delete(Administration.clusterName(call), name)));
+        ServiceResult.of(() -> Administration.authorizeOnController(call, result.name()))
+            .then(
+                name ->
+                    ServiceResult.ofVoid(
+                        () ->
+                            call.services()
+                                .topics()
+                                .delete(Administration.clusterName(call), name))));
   }
 
   /** Copies the outcome's error, if any, into the result. */

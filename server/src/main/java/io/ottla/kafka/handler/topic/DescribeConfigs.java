@@ -5,8 +5,10 @@ import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription;
+import io.ottla.service.admin.TopicDescription;
 import io.ottla.state.metadata.SettingType;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
@@ -57,7 +59,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
       response
           .results()
           .add(
-              switch (describe(call, resource)) {
+              switch (ServiceResult.of(() -> describe(call, resource))) {
                 case ServiceResult.Ok<List<DescribeConfigsResourceResult>>(
                         List<DescribeConfigsResourceResult> settings) ->
                     result.setConfigs(filterByName(settings, resource.configurationKeys()));
@@ -86,35 +88,37 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
         : settings.stream().filter(setting -> names.contains(setting.name())).toList();
   }
 
-  private ServiceResult<List<DescribeConfigsResourceResult>> describe(
+  private List<DescribeConfigsResourceResult> describe(
       Call<DescribeConfigsRequestData> call, DescribeConfigsResource resource) {
     if (resource.resourceType() == TOPIC) {
       return describeTopic(call, resource.resourceName());
     }
     if (resource.resourceType() == ShareGroupConfigs.GROUP) {
-      return ServiceResult.ok(ShareGroupConfigs.describe(call, resource.resourceName()));
+      return ShareGroupConfigs.describe(call, resource.resourceName());
     }
     if (resource.resourceType() == BROKER) {
       return describeBroker(call, resource.resourceName());
     }
-    return TYPES_WITHOUT_CONFIGS.contains(resource.resourceType())
-        ? ServiceResult.ok(List.of())
-        : ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "unsupported resource type");
+    if (!TYPES_WITHOUT_CONFIGS.contains(resource.resourceType())) {
+      throw new ServiceException(ErrorCode.INVALID_REQUEST, "unsupported resource type");
+    }
+    return List.of();
   }
 
-  private static ServiceResult<List<DescribeConfigsResourceResult>> describeTopic(
+  private static List<DescribeConfigsResourceResult> describeTopic(
       Call<DescribeConfigsRequestData> call, String name) {
-    return call.services()
-        .describeTopics(call.permissions())
-        .describe(Administration.clusterName(call), name)
-        .then(topic -> describeSettings(call, topic.config()));
+    TopicDescription topic =
+        call.services()
+            .describeTopics(call.permissions())
+            .describe(Administration.clusterName(call), name);
+    return describeSettings(call, topic.config());
   }
 
-  private static ServiceResult<List<DescribeConfigsResourceResult>> describeSettings(
+  private static List<DescribeConfigsResourceResult> describeSettings(
       Call<DescribeConfigsRequestData> call, TopicConfig config) {
-    return Administration.describeCluster(call)
-        .map(cluster -> SettingValue.of(config, cluster))
-        .map(values -> values.stream().map(value -> topicConfigEntry(call.body(), value)).toList());
+    ClusterDescription cluster = Administration.describeCluster(call);
+    List<SettingValue> values = SettingValue.of(config, cluster);
+    return values.stream().map(value -> topicConfigEntry(call.body(), value)).toList();
   }
 
   private static DescribeConfigsResourceResult topicConfigEntry(
@@ -148,22 +152,20 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
    * Describes the listener's broker. An empty name selects the cluster-wide dynamic defaults, of
    * which there are none.
    */
-  private ServiceResult<List<DescribeConfigsResourceResult>> describeBroker(
+  private List<DescribeConfigsResourceResult> describeBroker(
       Call<DescribeConfigsRequestData> call, String name) {
     int brokerId = call.broker().brokerId();
     if (!name.isEmpty() && !name.equals(Integer.toString(brokerId))) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.INVALID_REQUEST,
           "this is broker %d; send the request to the broker being described".formatted(brokerId));
     }
-    return Administration.describeCluster(call)
-        .map(
-            cluster ->
-                name.isEmpty()
-                    ? List.of()
-                    : BrokerConfigs.of(cluster, brokerId, autoCreateTopics).stream()
-                        .map(DescribeConfigs::brokerConfigEntry)
-                        .toList());
+    ClusterDescription cluster = Administration.describeCluster(call);
+    return name.isEmpty()
+        ? List.of()
+        : BrokerConfigs.of(cluster, brokerId, autoCreateTopics).stream()
+            .map(DescribeConfigs::brokerConfigEntry)
+            .toList();
   }
 
   private static DescribeConfigsResourceResult brokerConfigEntry(

@@ -35,7 +35,8 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
   @Override
   public Response handle(Call<DescribeLogDirsRequestData> call) {
     ServiceResult<DescribeLogDirsResult> result =
-        Administration.describeCluster(call).then(cluster -> describe(call, cluster));
+        ServiceResult.of(() -> Administration.describeCluster(call))
+            .then(cluster -> ServiceResult.of(() -> describe(call, cluster)));
     return new Response.Ready(
         new DescribeLogDirsResponse(
             switch (result) {
@@ -47,14 +48,13 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
             }));
   }
 
-  private static ServiceResult<DescribeLogDirsResult> describe(
+  private static DescribeLogDirsResult describe(
       Call<DescribeLogDirsRequestData> call, ClusterDescription cluster) {
-    return call.services()
-        .describeTopics(call.permissions())
-        .describeAll(Administration.clusterName(call))
-        .map(
-            topics ->
-                describeResolver(call, cluster.brokers()).setTopics(hostedTopics(call, topics)));
+    List<TopicDescription> topics =
+        call.services()
+            .describeTopics(call.permissions())
+            .describeAll(Administration.clusterName(call));
+    return describeResolver(call, cluster.brokers()).setTopics(hostedTopics(call, topics));
   }
 
   private static DescribeLogDirsResult describeResolver(

@@ -6,6 +6,7 @@ import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicSettings;
 import io.ottla.state.metadata.SettingType;
@@ -67,15 +68,16 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
 
   private static ResourceOutcome alterGroup(
       Call<IncrementalAlterConfigsRequestData> call, AlterConfigsResource resource) {
-    ServiceResult<?> result = ShareGroupConfigs.alter(call, resource, call.body().validateOnly());
+    ServiceResult<?> result =
+        ServiceResult.ofVoid(
+            () -> ShareGroupConfigs.alter(call, resource, call.body().validateOnly()));
     return result instanceof ServiceResult.Rejected<?>(ServiceError error)
             && error.code() == ErrorCode.FORBIDDEN
         ? new ResourceOutcome(Errors.GROUP_AUTHORIZATION_FAILED, error.detail())
         : SettingChanges.toOutcome(result);
   }
 
-  private static ServiceResult<TopicConfig> applyChanges(
-      AlterConfigsResource resource, TopicConfig current) {
+  private static TopicConfig applyChanges(AlterConfigsResource resource, TopicConfig current) {
     ServiceResult<TopicConfig> config = ServiceResult.ok(current);
     Set<String> names = new HashSet<>();
     for (AlterableConfig change : resource.configs()) {
@@ -83,30 +85,30 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
         return Administration.duplicateEntry();
       }
       if (change.configOperation() == DELETE
-          && TopicSettings.find(change.name()) instanceof ServiceResult.Rejected) {
+          && ServiceResult.of(() -> TopicSettings.find(change.name()))
+              instanceof ServiceResult.Rejected) {
         continue; // unknown config; MirrorMaker deletes all configs not set on its source
       }
-      config = config.then(before -> applySetting(change, before));
+      config = config.then(before -> ServiceResult.of(() -> applySetting(change, before)));
     }
-    return config;
+    return config.orThrow();
   }
 
-  private static ServiceResult<TopicConfig> applySetting(
-      AlterableConfig setting, TopicConfig before) {
-    return TopicSettings.find(setting.name())
-        .then(definition -> applyChange(definition, setting, before));
+  private static TopicConfig applySetting(AlterableConfig setting, TopicConfig before) {
+    TopicSetting definition = TopicSettings.find(setting.name());
+    return applyChange(definition, setting, before);
   }
 
-  private static ServiceResult<TopicConfig> applyChange(
+  private static TopicConfig applyChange(
       TopicSetting setting, AlterableConfig change, TopicConfig before) {
     byte operation = change.configOperation();
     if (operation == DELETE) {
-      return ServiceResult.ok(before.without(setting));
+      return before.without(setting);
     }
     String name = setting.kafkaName();
     String value = change.value();
     if (value == null || operation < SET || operation > SUBTRACT) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.INVALID_REQUEST, "config " + name + " requires a value and a valid operation");
     }
     if (operation == SET) {

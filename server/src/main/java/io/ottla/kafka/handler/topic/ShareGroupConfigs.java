@@ -15,7 +15,6 @@ import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
@@ -58,7 +57,7 @@ final class ShareGroupConfigs {
   static List<DescribeConfigsResourceResult> describe(Call<?> call, String name) {
     List<DescribeConfigsResourceResult> results = new ArrayList<>();
     Queues queues = call.services().queues(call.permissions(), Action.DESCRIBE);
-    if (queues.find(call.broker().cluster(), name)
+    if (ServiceResult.of(() -> queues.find(call.broker().cluster(), name))
         instanceof ServiceResult.Ok<ServedQueue>(var queue)) {
       for (var config : toConfigs(queue.queue().settings()).entrySet()) {
         var result =
@@ -77,32 +76,30 @@ final class ShareGroupConfigs {
    * Alters a queue's configs. Kafka allows configuring a group before it exists, so this may create
    * an empty queue.
    */
-  static ServiceResult<?> alter(Call<?> call, AlterConfigsResource resource, boolean validateOnly) {
+  static void alter(Call<?> call, AlterConfigsResource resource, boolean validateOnly) {
     try {
       var _ = applyChanges(DEFAULTS, resource);
     } catch (IllegalArgumentException | DateTimeParseException | ArithmeticException e) {
-      return ServiceResult.rejected(
-          ServiceError.invalid("settings", ServiceError.abbreviate(e.getMessage())));
+      throw ServiceError.invalid("settings", ServiceError.abbreviate(e.getMessage())).exception();
     }
     Queues queues = call.services().queues(call.permissions(), Action.MANAGE_QUEUE);
-    return validateOnly
-        ? validate(queues, call.broker().cluster(), resource)
-        : queues.createOrUpdate(
-            call.broker().cluster(),
-            resource.resourceName(),
-            List.of(),
-            current -> current.with(applyChanges(current.settings(), resource)));
+    if (validateOnly) {
+      validate(queues, call.broker().cluster(), resource);
+    } else {
+      queues.createOrUpdate(
+          call.broker().cluster(),
+          resource.resourceName(),
+          List.of(),
+          current -> current.with(applyChanges(current.settings(), resource)));
+    }
   }
 
-  private static ServiceResult<?> validate(
+  private static void validate(
       Queues queues, ServingCluster cluster, AlterConfigsResource resource) {
-    Optional<ServiceError> forbidden = queues.checkManage(cluster, resource.resourceName());
-    if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
-    }
+    queues.checkManage(cluster, resource.resourceName());
     QueueSettings current =
         cluster.view().queue(resource.resourceName()).map(Queue::settings).orElse(DEFAULTS);
-    return Queues.validateRetryPolicy(applyChanges(current, resource).retry());
+    Queues.validateRetryPolicy(applyChanges(current, resource).retry());
   }
 
   private static QueueSettings applyChanges(QueueSettings current, AlterConfigsResource resource) {

@@ -62,9 +62,11 @@ public final class TransactionApis {
     for (var topic : request.v3AndBelowTopics()) {
       var topicResult = new AddPartitionsToTxnTopicResult().setName(topic.name());
       ServiceResult<Topic> lookup =
-          call.services()
-              .appendBatches(call.permissions())
-              .writableTopic(call.broker().cluster(), topic.name());
+          ServiceResult.of(
+              () ->
+                  call.services()
+                      .appendBatches(call.permissions())
+                      .writableTopic(call.broker().cluster(), topic.name()));
       for (int partition : topic.partitions()) {
         var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(partition);
         switch (lookup) {
@@ -112,16 +114,18 @@ public final class TransactionApis {
   private static Errors addParticipants(
       Call<?> call, String transactionalId, ProducerKey producer, SortedSet<Integer> dataGroups) {
     return TransactionErrors.ofCommand(
-        TransactionErrors.runIfCoordinator(
-            call.broker(),
-            transactionalId,
+        ServiceResult.of(
             () ->
-                call.services()
-                    .kafkaTransactions(call.permissions())
-                    .addParticipants(
-                        call.broker().cluster(),
-                        transactionalId,
-                        new AddParticipants(producer, dataGroups, true))),
+                TransactionErrors.runIfCoordinator(
+                    call.broker(),
+                    transactionalId,
+                    () ->
+                        call.services()
+                            .kafkaTransactions(call.permissions())
+                            .addParticipants(
+                                call.broker().cluster(),
+                                transactionalId,
+                                new AddParticipants(producer, dataGroups, true)))),
         call.version() >= PRODUCER_FENCED_VERSION);
   }
 
@@ -133,13 +137,16 @@ public final class TransactionApis {
             request.committed(),
             call.version() >= EPOCH_BUMP_VERSION);
     ServiceResult<TransactionOutcome> result =
-        TransactionErrors.runIfCoordinator(
-            call.broker(),
-            request.transactionalId(),
+        ServiceResult.of(
             () ->
-                call.services()
-                    .kafkaTransactions(call.permissions())
-                    .endTransaction(call.broker().cluster(), request.transactionalId(), command));
+                TransactionErrors.runIfCoordinator(
+                    call.broker(),
+                    request.transactionalId(),
+                    () ->
+                        call.services()
+                            .kafkaTransactions(call.permissions())
+                            .endTransaction(
+                                call.broker().cluster(), request.transactionalId(), command)));
     Errors error = TransactionErrors.ofCommand(result, call.version() >= PRODUCER_FENCED_VERSION);
     var response = new EndTxnResponseData().setErrorCode(error.code());
     if (error == Errors.NONE

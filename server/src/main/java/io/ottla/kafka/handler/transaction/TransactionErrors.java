@@ -4,6 +4,7 @@ import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.KafkaTransactions.WritePermit;
@@ -20,15 +21,14 @@ public final class TransactionErrors {
    * Runs the command if this broker coordinates the transactional id, and otherwise rejects it with
    * {@code NO_LEADER}.
    */
-  public static ServiceResult<TransactionOutcome> runIfCoordinator(
-      ListenerBroker broker,
-      String transactionalId,
-      Supplier<ServiceResult<TransactionOutcome>> command) {
-    return broker.isLeaderOf(
-            GroupCoordinators.dataGroupOf(transactionalId, broker.cluster().coordinatorCount()))
-        ? command.get()
-        : ServiceResult.rejected(
-            ErrorCode.NO_LEADER, "this broker is not the coordinator for the transactional id");
+  public static TransactionOutcome runIfCoordinator(
+      ListenerBroker broker, String transactionalId, Supplier<TransactionOutcome> command) {
+    if (!broker.isLeaderOf(
+        GroupCoordinators.dataGroupOf(transactionalId, broker.cluster().coordinatorCount()))) {
+      throw new ServiceException(
+          ErrorCode.NO_LEADER, "this broker is not the coordinator for the transactional id");
+    }
+    return command.get();
   }
 
   /**

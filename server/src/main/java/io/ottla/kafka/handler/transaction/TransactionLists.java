@@ -5,6 +5,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.TopicPatterns;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.DescribeTransactions;
@@ -42,7 +43,7 @@ final class TransactionLists {
     }
     var invalid =
         new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
-    return TopicPatterns.matcher(pattern)
+    return ServiceResult.of(() -> TopicPatterns.matcher(pattern))
         .toOptional()
         .map(matcher -> listMatching(call, matcher))
         .orElseGet(() -> new Response.Ready(new ListTransactionsResponse(invalid)));

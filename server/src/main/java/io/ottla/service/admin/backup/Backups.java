@@ -6,6 +6,7 @@ import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -93,14 +94,13 @@ public final class Backups {
    * Lists the backups at a location, by default in the configured bucket. An outage is reported in
    * the listing.
    */
-  public ServiceResult<BackupListing> list(Optional<BucketUrl> from) {
+  public BackupListing list(Optional<BucketUrl> from) {
     if (from.isEmpty()) {
-      return requireBucket().map(this::list);
+      return list(requireBucket());
     }
     var audit = AuditedOperation.begin(OperationType.BACKUP_LIST, "").with("from", from);
     try (ObjectStore store = from.get().open()) {
-      return audit.end(
-          ServiceResult.ok(BackupListing.read(store, externalListings, List.of(), LIST_TIMEOUT)));
+      return audit.call(() -> BackupListing.read(store, externalListings, List.of(), LIST_TIMEOUT));
     }
   }
 
@@ -154,14 +154,18 @@ public final class Backups {
    * @param isForced whether to proceed even though the volume of a directory seems to be missing
    * @return a warning, if the directory may still be the wrong place
    */
-  public ServiceResult<Optional<String>> initialize(boolean isForced) {
+  public Optional<String> initialize(boolean isForced) {
     var audit =
         AuditedOperation.begin(OperationType.BACKUP_INIT, "")
             .with("force", Optional.of(true).filter(_ -> isForced));
-    return audit.end(requireBucket().then(bucket -> initialize(bucket, isForced)));
+    return audit.call(
+        () -> {
+          Bucket bucket = requireBucket();
+          return initialize(bucket, isForced);
+        });
   }
 
-  private ServiceResult<Optional<String>> initialize(Bucket bucket, boolean isForced) {
+  private Optional<String> initialize(Bucket bucket, boolean isForced) {
     BucketVolume volume = bucket.volume().orElse(null);
     try {
       Optional<String> objection =
@@ -169,7 +173,7 @@ public final class Backups {
               ? Optional.empty()
               : volume.findObjection(writtenBackups(bucket));
       if (objection.isPresent()) {
-        return ServiceResult.rejected(
+        throw new ServiceException(
             ErrorCode.BUCKET_UNAVAILABLE,
             ("directory %s seems to lack its volume, because %s. Mount the volume. To begin a new"
                     + " backup in this directory instead, use force")
@@ -179,7 +183,7 @@ public final class Backups {
       Optional<String> warning =
           volume == null ? Optional.empty() : volume.findWarning(deployment.dataDirectories());
       warning.ifPresent(text -> LOG.warn("{}", text));
-      return ServiceResult.ok(warning);
+      return warning;
     } catch (IOException e) {
       return unavailable(e);
     }
@@ -203,13 +207,13 @@ public final class Backups {
    *
    * @param name the name that was given in that request
    */
-  public ServiceResult<BackupProgress> progress(String name) {
+  public BackupProgress progress(String name) {
     for (RunningRequest request : running) {
       if (request.name().equals(name)) {
-        return ServiceResult.ok(request.progress().get());
+        return request.progress().get();
       }
     }
-    return ServiceResult.rejected(
+    throw new ServiceException(
         ErrorCode.BACKUP_NOT_FOUND,
         "no request is writing or deleting a backup named " + ServiceError.abbreviate(name));
   }
@@ -221,17 +225,18 @@ public final class Backups {
     return () -> running.remove(request);
   }
 
-  ServiceResult<Bucket> requireBucket() {
+  Bucket requireBucket() {
     return bucket()
         .map(ServiceResult::ok)
         .orElseGet(
             () ->
                 ServiceResult.rejected(
                     ErrorCode.NO_BUCKET,
-                    "the server has no bucket; configure one for continuous backup"));
+                    "the server has no bucket; configure one for continuous backup"))
+        .orThrow();
   }
 
-  static <T> ServiceResult<T> unavailable(IOException e) {
-    return ServiceResult.rejected(ErrorCode.BUCKET_UNAVAILABLE, String.valueOf(e.getMessage()));
+  static <T> T unavailable(IOException e) {
+    throw new ServiceException(ErrorCode.BUCKET_UNAVAILABLE, String.valueOf(e.getMessage()));
   }
 }

@@ -5,6 +5,7 @@ import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
@@ -42,111 +43,100 @@ public record CreateBackup(Deployment deployment, Backups backups) {
    * @param takesOver whether a fenced cluster replaces the backup's current writer
    * @param acceptsLoss whether to give up the offloaded events whose only copy is damaged
    */
-  public ServiceResult<CompletedBackup> backUp(
-      String name, boolean takesOver, boolean acceptsLoss) {
+  public CompletedBackup backUp(String name, boolean takesOver, boolean acceptsLoss) {
     var audit =
         AuditedOperation.begin(OperationType.BACKUP_CREATE, name)
             .in(name)
             .with("take_over", takesOver)
             .with("accept_loss", Optional.of(true).filter(_ -> acceptsLoss));
-    return audit.end(
-        deployment
-            .resolveCluster(Optional.of(name))
-            .then(
-                cluster ->
-                    acceptsLoss ? acceptLoss(cluster, takesOver) : backUpNow(cluster, takesOver)));
+    return audit.call(
+        () -> {
+          Cluster cluster = deployment.resolveCluster(Optional.of(name));
+          return acceptsLoss ? acceptLoss(cluster, takesOver) : backUpNow(cluster, takesOver);
+        });
   }
 
-  private ServiceResult<CompletedBackup> backUpNow(Cluster cluster, boolean takesOver) {
+  private CompletedBackup backUpNow(Cluster cluster, boolean takesOver) {
     return upload(cluster, archiver -> archiver.backUpNow(takesOver));
   }
 
   /** Only a restore point or a take-over shows that an object is not merely in another bucket. */
-  private ServiceResult<CompletedBackup> acceptLoss(Cluster cluster, boolean takesOver) {
-    ServiceResult<CompletedBackup> first = backUpNow(cluster, takesOver);
+  private CompletedBackup acceptLoss(Cluster cluster, boolean takesOver) {
+    ServiceResult<CompletedBackup> first = ServiceResult.of(() -> backUpNow(cluster, takesOver));
     if (!(first instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error))
         || !(error.code() == ErrorCode.DAMAGED_BACKUP
             || (takesOver && error.code() == ErrorCode.BUCKET_UNAVAILABLE))) {
-      return first;
+      return first.orThrow();
     }
-    return cluster
-        .backup()
-        .giveUpUnavailable()
-        .then(lost -> withLost(backUpNow(cluster, takesOver), lost));
+    List<EventRange> lost = cluster.backup().giveUpUnavailable();
+    return withLost(ServiceResult.of(() -> backUpNow(cluster, takesOver)), lost);
   }
 
   /** A repeated request would not list the events again, so an error lists them too. */
-  private static ServiceResult<CompletedBackup> withLost(
+  private static CompletedBackup withLost(
       ServiceResult<CompletedBackup> result, List<EventRange> lost) {
-    return result instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error)
-            && !lost.isEmpty()
-        ? ServiceResult.rejected(
-            error.withContext(
-                "gave up " + EventRange.describe(lost) + ", but the backup then failed"))
-        : result.map(backup -> backup.withLost(lost));
+    if (result instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error)
+        && !lost.isEmpty()) {
+      throw error
+          .withContext("gave up " + EventRange.describe(lost) + ", but the backup then failed")
+          .exception();
+    }
+    CompletedBackup backup = result.orThrow();
+    return backup.withLost(lost);
   }
 
   /** Blocks until a self-contained backup of the cluster is at the given location. */
-  public ServiceResult<CompletedBackup> backUpTo(String name, BucketUrl to) {
+  public CompletedBackup backUpTo(String name, BucketUrl to) {
     var audit = AuditedOperation.begin(OperationType.BACKUP_CREATE, name).in(name).with("to", to);
-    return audit.end(writeTo(name, to));
+    return audit.call(() -> writeTo(name, to));
   }
 
-  private ServiceResult<CompletedBackup> writeTo(String name, BucketUrl to) {
+  private CompletedBackup writeTo(String name, BucketUrl to) {
     if (to instanceof BucketUrl.Directory(Path path)
         && deployment.restorer().isDeletedBeforeRestore(path)) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
+      throw ServiceError.invalid(
               "to",
-              "the server may delete the files in " + path + "; use a directory on another disk"));
+              "the server may delete the files in " + path + "; use a directory on another disk")
+          .exception();
     }
-    return deployment
-        .resolveCluster(Optional.of(name))
-        .then(
-            cluster -> {
-              Optional<Bucket> bucket = backups.bucket();
-              if (bucket.isEmpty()) {
-                return upload(cluster, archiver -> archiver.backUpTo(to.toString()));
-              }
-              // Offloaded segments exist only in the bucket, so the backup is copied from there.
-              ServiceResult<CompletedBackup> uploaded = backUpNow(cluster, false);
-              // Damage does not prevent the restore point, and the copy reports it too.
-              return uploaded instanceof ServiceResult.Rejected<?>(ServiceError error)
-                      && error.code() != ErrorCode.DAMAGED_BACKUP
-                  ? uploaded
-                  : copy(cluster, bucket.get(), to);
-            });
+    Cluster cluster = deployment.resolveCluster(Optional.of(name));
+    Optional<Bucket> bucket = backups.bucket();
+    if (bucket.isEmpty()) {
+      return upload(cluster, archiver -> archiver.backUpTo(to.toString()));
+    }
+    // Offloaded segments exist only in the bucket, so the backup is copied from there.
+    ServiceResult<CompletedBackup> uploaded = ServiceResult.of(() -> backUpNow(cluster, false));
+    // Damage does not prevent the restore point, and the copy reports it too.
+    if (uploaded instanceof ServiceResult.Rejected<?>(ServiceError error)
+        && error.code() != ErrorCode.DAMAGED_BACKUP) {
+      return uploaded.orThrow();
+    }
+    return copy(cluster, bucket.get(), to);
   }
 
-  private ServiceResult<CompletedBackup> upload(
-      Cluster cluster, Function<ClusterArchiver, ServiceResult<RestorePoint>> backUp) {
+  private CompletedBackup upload(Cluster cluster, Function<ClusterArchiver, RestorePoint> backUp) {
     ClusterArchiver archiver = cluster.backup();
     try (var _ =
         backups.track(cluster.name(), () -> BackupProgress.of(archiver.snapshotProgress()))) {
-      return backUp
-          .apply(archiver)
-          .map(
-              point ->
-                  new CompletedBackup(cluster.name(), point.number(), point.time(), List.of()));
+      RestorePoint point = backUp.apply(archiver);
+      return new CompletedBackup(cluster.name(), point.number(), point.time(), List.of());
     }
   }
 
-  private ServiceResult<CompletedBackup> copy(Cluster cluster, Bucket bucket, BucketUrl to) {
+  private CompletedBackup copy(Cluster cluster, Bucket bucket, BucketUrl to) {
     ClusterArchive source = ClusterArchive.of(bucket, cluster.identity());
     var step = new AtomicReference<>(new BackupProgress("reading the backup"));
     try (ObjectStore target = to.open();
         var _ = backups.track(source.name(), step::get)) {
-      return BackupCopier.copy(
+      RestorePointSummary copied =
+          BackupCopier.copy(
               source.store(),
               target,
               Optional.of(source.directory()),
               Optional.empty(),
               (phase, done, total) -> step.set(new BackupProgress(phase, done, total)),
-              cluster.backup()::reportDamage)
-          .map(
-              copied ->
-                  new CompletedBackup(
-                      copied.cluster(), copied.restorePoint(), copied.time(), List.of()));
+              cluster.backup()::reportDamage);
+      return new CompletedBackup(copied.cluster(), copied.restorePoint(), copied.time(), List.of());
     }
   }
 }

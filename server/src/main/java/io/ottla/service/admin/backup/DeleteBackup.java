@@ -11,9 +11,9 @@ import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.concurrent.ParallelIo;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -41,31 +41,35 @@ public record DeleteBackup(
    *
    * @param isForced whether to delete it even though another deployment may be using it
    */
-  public ServiceResult<Done> delete(String name, boolean isForced) {
+  public void delete(String name, boolean isForced) {
     var audit = AuditedOperation.begin(OperationType.BACKUP_DELETE, name).with("force", isForced);
-    return audit.end(
-        restores.runExclusively(
-            () ->
-                deployment
-                    .confirmClusters(Optional.empty())
-                    .then(_ -> withBackup(name, archive -> delete(name, archive, isForced)))));
+    audit.run(
+        () -> {
+          restores.runExclusively(
+              () -> {
+                deployment.confirmClusters(Optional.empty());
+                return withBackup(
+                    name,
+                    archive ->
+                        ServiceResult.ofVoid(() -> delete(name, archive, isForced)).orThrow());
+              });
+        });
   }
 
-  private ServiceResult<Done> delete(String name, ClusterArchive archive, boolean isForced)
-      throws IOException {
+  private void delete(String name, ClusterArchive archive, boolean isForced) throws IOException {
     if (isInUse(archive)) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BACKUP_IN_USE,
           "cluster %s uses this backup; delete the cluster first".formatted(archive.name()));
     }
     if (!isForced && mayBeInUseElsewhere(archive)) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BACKUP_IN_USE,
           "cluster %s is not known to be deleted, and may run elsewhere; use force to delete its backup anyway"
               .formatted(archive.name()));
     }
     if (!isForced && (!BackupLease.list(archive).isEmpty() || hasHadLease(archive))) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BACKUP_IN_USE,
           "this backup may have the only copy of offloaded events, which another server or a copy"
               + " of the cluster's disks would still need; use force to delete it anyway");
@@ -79,7 +83,6 @@ public record DeleteBackup(
       archive.forEachPage(page -> page.forEach(object -> totalBytes.add(object.sizeBytes())));
       archive.deleteAll(doneBytes::add);
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   private boolean isInUse(ClusterArchive archive) {
@@ -112,13 +115,11 @@ public record DeleteBackup(
   }
 
   /** Lists the leases on a backup. */
-  public ServiceResult<List<LeaseStatus>> leases(String name) {
+  public List<LeaseStatus> leases(String name) {
     Set<UUID> writers =
         localIds(archiver -> archiver.status().state() != BackupStatus.State.FENCED);
     return withBackup(
-        name,
-        archive ->
-            ServiceResult.ok(LeaseStatus.of(BackupLease.list(archive), writers, clock.millis())));
+        name, archive -> LeaseStatus.of(BackupLease.list(archive), writers, clock.millis()));
   }
 
   /**
@@ -127,12 +128,15 @@ public record DeleteBackup(
    *
    * @param holder see {@link LeaseStatus#holder}. That of a local cluster retires its fenced clones
    */
-  public ServiceResult<Done> retire(String name, String holder) {
+  public void retire(String name, String holder) {
     var audit = AuditedOperation.begin(OperationType.BACKUP_RETIRE, name).with("holder", holder);
-    return audit.end(withBackup(name, archive -> retire(archive, holder)));
+    audit.run(
+        () ->
+            withBackup(
+                name, archive -> ServiceResult.ofVoid(() -> retire(archive, holder)).orThrow()));
   }
 
-  private ServiceResult<Done> retire(ClusterArchive archive, String holder) throws IOException {
+  private void retire(ClusterArchive archive, String holder) throws IOException {
     Set<UUID> localIds = localIds(_ -> true);
     List<BackupLease> named =
         BackupLease.list(archive).stream()
@@ -140,14 +144,14 @@ public record DeleteBackup(
             .filter(lease -> localIds.stream().noneMatch(lease::isOfWriter))
             .toList();
     if (named.isEmpty()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BACKUP_NOT_FOUND,
           "the backup has no lease holder %s outside this deployment"
               .formatted(ServiceError.abbreviate(holder)));
     }
     long untilMs = named.stream().mapToLong(BackupLease::expiresAtMs).max().orElseThrow();
     if (clock.millis() < untilMs) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.BACKUP_IN_USE,
           "holder %s may still run, because its lease lasts until %s: stop its server, or wait"
               .formatted(holder, Instant.ofEpochMilli(untilMs)));
@@ -155,7 +159,6 @@ public record DeleteBackup(
     for (BackupLease lease : named) {
       archive.delete(lease.key());
     }
-    return ServiceResult.ok(Done.DONE);
   }
 
   private Set<UUID> localIds(Predicate<ClusterArchiver> filter) {
@@ -165,20 +168,19 @@ public record DeleteBackup(
         .collect(Collectors.toSet());
   }
 
-  private <T> ServiceResult<T> withBackup(
-      String name, ParallelIo.IoFunction<ClusterArchive, ServiceResult<T>> operation) {
+  private <T> T withBackup(String name, ParallelIo.IoFunction<ClusterArchive, T> operation) {
     try {
-      return switch (backups.requireBucket()) {
+      return switch (ServiceResult.of(() -> backups.requireBucket())) {
         case ServiceResult.Ok<Bucket>(Bucket bucket) -> withBackup(bucket, name, operation);
-        case ServiceResult.Rejected<Bucket>(ServiceError error) -> ServiceResult.rejected(error);
+        case ServiceResult.Rejected<Bucket>(ServiceError error) -> throw error.exception();
       };
     } catch (IOException e) {
       return Backups.unavailable(e);
     }
   }
 
-  private static <T> ServiceResult<T> withBackup(
-      Bucket bucket, String name, ParallelIo.IoFunction<ClusterArchive, ServiceResult<T>> operation)
+  private static <T> T withBackup(
+      Bucket bucket, String name, ParallelIo.IoFunction<ClusterArchive, T> operation)
       throws IOException {
     List<ClusterArchive> matches =
         ClusterArchive.list(bucket).stream()
@@ -186,17 +188,16 @@ public record DeleteBackup(
             .toList();
     return switch (matches.size()) {
       case 0 ->
-          ServiceResult.rejected(
+          throw new ServiceException(
               ErrorCode.BACKUP_NOT_FOUND,
               "the bucket has no backup named " + ServiceError.abbreviate(name));
       case 1 -> operation.apply(matches.getFirst());
       default ->
-          ServiceResult.rejected(
-              ServiceError.invalid(
+          throw ServiceError.invalid(
                   "name",
                   "several backups have that name; specify one of "
-                      + String.join(
-                          ", ", matches.stream().map(ClusterArchive::directory).toList())));
+                      + String.join(", ", matches.stream().map(ClusterArchive::directory).toList()))
+              .exception();
     };
   }
 }

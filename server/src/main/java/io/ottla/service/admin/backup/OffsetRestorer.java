@@ -108,7 +108,9 @@ final class OffsetRestorer {
     groups.add(group);
     inFlight.add(
         CompletableFuture.supplyAsync(
-            () -> coordinators.crossCoordinatorRequests().restore(cluster, group, commits),
+            () ->
+                ServiceResult.ofVoid(
+                    () -> coordinators.crossCoordinatorRequests().restore(cluster, group, commits)),
             EXECUTOR));
     if (inFlight.size() >= MAX_IN_FLIGHT) {
       await(inFlight.remove());

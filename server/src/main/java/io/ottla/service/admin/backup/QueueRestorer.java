@@ -4,6 +4,7 @@ import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.Queues;
 import io.ottla.state.datagroup.DataCommand.OfQueue;
@@ -87,7 +88,8 @@ final class QueueRestorer {
     view.queueOfSource(oldSourceId)
         .filter(queue -> queue.source(topic.name()).isEmpty())
         .filter(queue -> findCopy(view, queue, copy.source()).isEmpty())
-        .filter(queue -> Queues.validateNewSource(queue, topic).isEmpty())
+        .filter(
+            queue -> ServiceResult.errorOf(() -> Queues.validateNewSource(queue, topic)).isEmpty())
         .flatMap(queue -> match(queue, added))
         .ifPresent(
             match -> {

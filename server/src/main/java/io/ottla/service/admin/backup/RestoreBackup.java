@@ -32,6 +32,7 @@ import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.BucketSettings;
@@ -154,13 +155,13 @@ public final class RestoreBackup {
    * @param isDryRun whether to check and report everything, but to change nothing
    * @param listener called on the thread of the restore
    */
-  public ServiceResult<RestoreStatus> restoreCluster(
+  public RestoreStatus restoreCluster(
       BackupSelector selector, ClusterRequest request, boolean isDryRun, RestoreProgress listener) {
     if (request.takesOver() && (request.isDrill() || selector.from().isPresent())) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
+      throw ServiceError.invalid(
               "take_over",
-              "take_over cannot be combined with drill or from, which leave the backup unchanged"));
+              "take_over cannot be combined with drill or from, which leave the backup unchanged")
+          .exception();
     }
     if (!request.isRewind()) {
       return start(
@@ -170,48 +171,35 @@ public final class RestoreBackup {
           listener,
           run -> restoreCluster(selector, request, run));
     }
-    return findClusterToRewind(selector, request)
-        .then(
-            old -> {
-              String directory = ClusterArchive.directoryOf(old.name(), old.identity().backupId());
-              var own =
-                  new BackupSelector(
-                      selector.from(),
-                      Optional.of(directory),
-                      selector.at(),
-                      selector.acceptsLoss());
-              return start(
-                  own,
-                  isDryRun,
-                  Optional.of(old.id()),
-                  listener,
-                  run -> restoreCluster(own, request, run));
-            });
+    Cluster old = findClusterToRewind(selector, request);
+    String directory = ClusterArchive.directoryOf(old.name(), old.identity().backupId());
+    var own =
+        new BackupSelector(
+            selector.from(), Optional.of(directory), selector.at(), selector.acceptsLoss());
+    return start(
+        own, isDryRun, Optional.of(old.id()), listener, run -> restoreCluster(own, request, run));
   }
 
-  private ServiceResult<Cluster> findClusterToRewind(
-      BackupSelector selector, ClusterRequest request) {
+  private Cluster findClusterToRewind(BackupSelector selector, ClusterRequest request) {
     if (selector.cluster().isEmpty()) {
-      return ServiceResult.rejected(
-          ServiceError.invalid("cluster", "a rewind must name the cluster that it replaces"));
+      throw ServiceError.invalid("cluster", "a rewind must name the cluster that it replaces")
+          .exception();
     }
     if (selector.at().isEmpty()) {
-      return ServiceResult.rejected(
-          ServiceError.invalid(
-              "at", "a rewind must have the time to return to: set it with \"at\""));
+      throw ServiceError.invalid(
+              "at", "a rewind must have the time to return to: set it with \"at\"")
+          .exception();
     }
-    return deployment
-        .resolveCluster(selector.cluster())
-        .then(
-            cluster ->
-                request.isDrill() || cluster.identity().isDrill()
-                    ? ServiceResult.rejected(
-                        ServiceError.invalid(
-                            "rewind", "a drill has no backup of its own, and cannot be rewound"))
-                    : QueueLosses.ofRewind(cluster)
-                        .check(request.isForced())
-                        .mapError(error -> withIrreversibility(error, cluster, selector))
-                        .map(_ -> cluster));
+    Cluster cluster = deployment.resolveCluster(selector.cluster());
+    if (request.isDrill() || cluster.identity().isDrill()) {
+      throw ServiceError.invalid(
+              "rewind", "a drill has no backup of its own, and cannot be rewound")
+          .exception();
+    }
+    ServiceResult.ofVoid(() -> QueueLosses.ofRewind(cluster).check(request.isForced()))
+        .mapError(error -> withIrreversibility(error, cluster, selector))
+        .orThrow();
+    return cluster;
   }
 
   /** The same {@code force} allows both losses, so an error that asks for it names both. */
@@ -222,7 +210,7 @@ public final class RestoreBackup {
         : error.withContext("this rewind could not be undone");
   }
 
-  private ServiceResult<String> restoreCluster(
+  private String restoreCluster(
       BackupSelector selector, ClusterRequest request, RestoreTracker.Run run) {
     var audit =
         beginAudit(OperationType.CLUSTER_RESTORE, selector, run)
@@ -237,17 +225,19 @@ public final class RestoreBackup {
             request.isDrill(),
             selector.acceptsLoss(),
             request.isForced());
-    return audit.end(
-        run(
-            selector,
-            point -> {
-              RestorePointSummary summary = point.summary();
-              audit
-                  .as(OperationType.CLUSTER_RESTORE, summary.cluster())
-                  .in(summary.cluster())
-                  .with("restore_point", summary.restorePoint());
-              return deployment.restorer().restore(point, options, run, RestoreReport::ofCluster);
-            }));
+    return audit.call(
+        () -> {
+          return run(
+              selector,
+              point -> {
+                RestorePointSummary summary = point.summary();
+                audit
+                    .as(OperationType.CLUSTER_RESTORE, summary.cluster())
+                    .in(summary.cluster())
+                    .with("restore_point", summary.restorePoint());
+                return deployment.restorer().restore(point, options, run, RestoreReport::ofCluster);
+              });
+        });
   }
 
   private static AuditedOperation beginAudit(
@@ -268,7 +258,7 @@ public final class RestoreBackup {
    * @param isDryRun whether to check and report everything, but to change nothing
    * @param listener called on the thread of the restore
    */
-  public ServiceResult<RestoreStatus> restoreTopics(
+  public RestoreStatus restoreTopics(
       BackupSelector selector, RestoreRequest request, boolean isDryRun, RestoreProgress listener) {
     return start(
         selector,
@@ -278,7 +268,7 @@ public final class RestoreBackup {
         run -> restoreTopics(selector, request, run));
   }
 
-  private ServiceResult<String> restoreTopics(
+  private String restoreTopics(
       BackupSelector selector, RestoreRequest request, RestoreTracker.Run run) {
     var audit =
         beginAudit(OperationType.TOPIC_RESTORE, selector, run)
@@ -287,12 +277,11 @@ public final class RestoreBackup {
             .with("as", request.newName())
             .with("commits", request.includeCommits())
             .with("queues", request.replaysQueues() ? "replay" : "continue");
-    return audit
-        .end(restoreTopics(selector, request, audit, run))
-        .map(result -> RestoreReport.ofTopics(request, result));
+    RestoreResult result = audit.call(() -> restoreTopics(selector, request, audit, run));
+    return RestoreReport.ofTopics(request, result);
   }
 
-  private ServiceResult<RestoreResult> restoreTopics(
+  private RestoreResult restoreTopics(
       BackupSelector selector,
       RestoreRequest request,
       AuditedOperation audit,
@@ -306,11 +295,11 @@ public final class RestoreBackup {
         };
     SelectedBackup.Operation<RestoreResult> select =
         backup -> useRestorePoint(backup, selector, request, restore);
-    ServiceResult<RestoreResult> result = run(selector, select);
+    ServiceResult<RestoreResult> result = ServiceResult.of(() -> run(selector, select));
     if (isRejected(result, ErrorCode.CLUSTER_REQUIRED)) {
       result =
           selectOwnBackup(selector, request)
-              .map(own -> run(own, select))
+              .map(own -> ServiceResult.of(() -> run(own, select)))
               .filter(
                   own -> selector.from().isEmpty() || !isRejected(own, ErrorCode.BACKUP_NOT_FOUND))
               .orElse(result);
@@ -318,7 +307,7 @@ public final class RestoreBackup {
     result
         .toOptional()
         .ifPresent(restored -> audit.in(restored.cluster()).with("topics", restored.topics()));
-    return result;
+    return result.orThrow();
   }
 
   private static boolean isRejected(ServiceResult<?> result, ErrorCode code) {
@@ -331,7 +320,8 @@ public final class RestoreBackup {
    */
   private Optional<BackupSelector> selectOwnBackup(
       BackupSelector selector, RestoreRequest request) {
-    Optional<Cluster> meant = deployment.resolveCluster(selector.cluster()).toOptional();
+    Optional<Cluster> meant =
+        ServiceResult.of(() -> deployment.resolveCluster(selector.cluster())).toOptional();
     if (meant.isEmpty()) {
       return Optional.empty();
     }
@@ -380,8 +370,10 @@ public final class RestoreBackup {
       throws RestoreRejectedException {
     ClusterArchive archive = backup.chain().archive();
     Optional<Cluster> writer =
-        deployment
-            .resolveCluster(Optional.of(request.cluster().orElse(archive.name())))
+        ServiceResult.of(
+                () ->
+                    deployment.resolveCluster(
+                        Optional.of(request.cluster().orElse(archive.name()))))
             .toOptional()
             .filter(cluster -> cluster.identity().backupId().equals(archive.id()))
             .filter(cluster -> !cluster.identity().isDrill());
@@ -415,7 +407,7 @@ public final class RestoreBackup {
       if (cluster.view().topics().stream().allMatch(Topic::internal)) {
         var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
         var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
-        var _ = valueOrThrow(cluster.submit(skip, SUBMIT_TIMEOUT));
+        var _ = valueOrThrow(ServiceResult.of(() -> cluster.submit(skip, SUBMIT_TIMEOUT)));
       }
       requireSpace(cluster, backup, request);
       return new RestoreJob(cluster, backup, request, history, progress)
@@ -465,7 +457,8 @@ public final class RestoreBackup {
   /** Rejects the usual mistakes before the replay, which can take hours. */
   private void checkTopicNames(SelectedBackup backup, RestoreRequest request) throws IOException {
     String name = request.cluster().orElse(backup.summary().cluster());
-    Optional<Cluster> target = deployment.resolveCluster(Optional.of(name)).toOptional();
+    Optional<Cluster> target =
+        ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name))).toOptional();
     if (target.isEmpty()) {
       requireUnreservedName(name);
     }
@@ -481,7 +474,7 @@ public final class RestoreBackup {
         .settings()
         .bucket()
         .map(BucketSettings::bucket)
-        .flatMap(bucket -> BackupNames.checkUnused(bucket, name))
+        .flatMap(bucket -> ServiceResult.errorOf(() -> BackupNames.checkUnused(bucket, name)))
         .filter(error -> error.code() == ErrorCode.CLUSTER_EXISTS)
         .isPresent()) {
       throw new RestoreRejectedException(
@@ -495,51 +488,43 @@ public final class RestoreBackup {
   }
 
   /** Rejects what is wrong whatever the backup contains. Any other error is in the status. */
-  private ServiceResult<RestoreStatus> start(
+  private RestoreStatus start(
       BackupSelector selector,
       boolean isDryRun,
       Optional<UUID> replaces,
       RestoreProgress listener,
-      Function<RestoreTracker.Run, ServiceResult<String>> restore) {
-    Optional<ServiceError> invalid = RestoreTime.check(selector.at(), clock.instant());
-    if (invalid.isPresent()) {
-      return ServiceResult.rejected(invalid.get());
-    }
+      Function<RestoreTracker.Run, String> restore) {
+    RestoreTime.check(selector.at(), clock.instant());
     if (selector.from().isEmpty() && deployment.settings().bucket().isEmpty()) {
-      return ServiceResult.rejected(RestoreStaging.NO_BUCKET);
+      throw RestoreStaging.NO_BUCKET.exception();
     }
     RestoreTracker tracker = deployment.restoreTracker();
-    return runExclusively(
+    return statusOf(
+        runExclusively(
             () ->
-                tracker.begin(isDryRun, replaces, listener, AuditedRequest.afterResponse(restore)))
-        .map(this::statusOf);
+                tracker.begin(
+                    isDryRun, replaces, listener, AuditedRequest.afterResponse(restore))));
   }
 
   /** Returns the latest restores, newest first. May block for other nodes. */
-  public ServiceResult<List<RestoreStatus>> list() {
-    return deployment
-        .restoreTracker()
-        .log()
-        .map(log -> log.records().stream().map(this::statusOf).toList());
+  public List<RestoreStatus> list() {
+    RestoreLog log = deployment.restoreTracker().log();
+    return log.records().stream().map(this::statusOf).toList();
   }
 
   /** Returns one of the latest restores, or {@code BACKUP_NOT_FOUND}. May block for other nodes. */
-  public ServiceResult<RestoreStatus> status(String id) {
-    return deployment
-        .restoreTracker()
-        .log()
-        .then(
-            log ->
-                log.records().stream()
-                    .filter(record -> record.id().toString().equals(id))
-                    .findAny()
-                    .map(record -> ServiceResult.ok(statusOf(record)))
-                    .orElseGet(
-                        () ->
-                            ServiceResult.rejected(
-                                ErrorCode.BACKUP_NOT_FOUND,
-                                "none of the latest restores has the id "
-                                    + ServiceError.abbreviate(id))));
+  public RestoreStatus status(String id) {
+    RestoreLog log = deployment.restoreTracker().log();
+    return log.records().stream()
+        .filter(record -> record.id().toString().equals(id))
+        .findAny()
+        .map(record -> ServiceResult.ok(statusOf(record)))
+        .orElseGet(
+            () ->
+                ServiceResult.rejected(
+                    ErrorCode.BACKUP_NOT_FOUND,
+                    "none of the latest restores has the id " + ServiceError.abbreviate(id)))
+        .orThrow();
   }
 
   private RestoreStatus statusOf(RestoreRecord record) {
@@ -551,25 +536,26 @@ public final class RestoreBackup {
   }
 
   /** Also serves deletions, so that a backup is not deleted while this deployment restores it. */
-  <T> ServiceResult<T> runExclusively(Supplier<ServiceResult<T>> operation) {
+  <T> T runExclusively(Supplier<T> operation) {
     ServiceResult<T> busy =
         ServiceResult.rejected(
             ErrorCode.BACKUP_RUNNING,
             "a backup is being restored or deleted; only one such operation can run at a time");
     if (!isBusy.compareAndSet(false, true)) {
-      return busy;
+      return busy.orThrow();
     }
     try {
-      return deployment
-          .restoreTracker()
-          .log()
-          .then(log -> log.unfinished().isPresent() ? busy : operation.get());
+      RestoreLog log = deployment.restoreTracker().log();
+      if (log.unfinished().isPresent()) {
+        return busy.orThrow();
+      }
+      return operation.get();
     } finally {
       isBusy.set(false);
     }
   }
 
-  private <T> ServiceResult<T> run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
+  private <T> T run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
     try (ObjectStore external = selector.from().map(BucketUrl::open).orElse(null)) {
       ObjectStore store = external == null ? deployment.restorer().bucket() : external;
       return SelectedBackup.use(
@@ -578,7 +564,7 @@ public final class RestoreBackup {
           selector.at(),
           external == null ? reportingDamage(operation) : operation);
     } catch (RestoreRejectedException e) {
-      return ServiceResult.rejected(RestoreRejectedException.errorOf(e));
+      throw RestoreRejectedException.errorOf(e).exception();
     }
   }
 
@@ -600,7 +586,8 @@ public final class RestoreBackup {
 
   /** Returns a cluster with a current view, or empty if it does not exist. */
   private Optional<Cluster> findCluster(String name) throws RestoreRejectedException {
-    ServiceResult<Cluster> found = deployment.resolveCluster(Optional.of(name));
+    ServiceResult<Cluster> found =
+        ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name)));
     if (isRejected(found, ErrorCode.CLUSTER_NOT_FOUND)) {
       return Optional.empty();
     }
@@ -627,6 +614,8 @@ public final class RestoreBackup {
             OptionalInt.of(source.defaultPartitions()),
             OptionalDouble.of(source.retentionHours()),
             OptionalInt.empty());
-    return valueOrThrow(new Clusters(deployment).create(settings, OptionalInt.of(source.number())));
+    return valueOrThrow(
+        ServiceResult.of(
+            () -> new Clusters(deployment).create(settings, OptionalInt.of(source.number()))));
   }
 }

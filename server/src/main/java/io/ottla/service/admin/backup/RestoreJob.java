@@ -122,8 +122,11 @@ final class RestoreJob {
     try {
       var _ =
           valueOrThrow(
-              cluster.submit(
-                  new MetadataCommand.BeginRestore(plan.restoredTopics()), SUBMIT_TIMEOUT));
+              ServiceResult.of(
+                  () ->
+                      cluster.submit(
+                          new MetadataCommand.BeginRestore(plan.restoredTopics()),
+                          SUBMIT_TIMEOUT)));
       LOG.info("restore started: cluster={} topics={}", cluster.name(), plan.topics().size());
       for (RestorePlan.TopicCopy copy : plan.topics()) {
         for (int partition = 0; partition < copy.ranges().size(); partition++) {
@@ -352,7 +355,10 @@ final class RestoreJob {
   }
 
   private void publish(MetadataCommand.FinishRestore command) throws RestoreRejectedException {
-    var _ = valueOrThrow(cluster.checkLimits(command)); // Queues may gain partitions.
+    var _ =
+        valueOrThrow(
+            ServiceResult.ofVoid(
+                () -> cluster.checkLimits(command))); // Queues may gain partitions.
     MetadataResult result = finish(command);
     if (result instanceof MetadataResult.CompactionConflict conflict) {
       throw new RestoreRejectedException(QueueConstraints.toError(conflict));
@@ -377,7 +383,8 @@ final class RestoreJob {
     List<UUID> topicIds = command.topicIds();
     long startNanos = System.nanoTime();
     while (true) {
-      ServiceResult<MetadataResult> result = cluster.submit(command, SUBMIT_TIMEOUT);
+      ServiceResult<MetadataResult> result =
+          ServiceResult.of(() -> cluster.submit(command, SUBMIT_TIMEOUT));
       ClusterView view = cluster.view();
       if (result instanceof ServiceResult.Rejected<?>
           && view.restoringTopic(topicIds.getFirst()).isEmpty()) {

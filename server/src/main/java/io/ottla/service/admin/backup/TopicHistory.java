@@ -8,6 +8,7 @@ import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand.FinishRestore.Undo;
 import io.ottla.state.metadata.Topic;
@@ -112,7 +113,10 @@ final class TopicHistory {
     return local
         .filter(cluster -> cluster.view().topic(topic.id()).isPresent())
         .flatMap(
-            cluster -> LeaderRetry.call(cluster, () -> EndOffsets.of(cluster, topic)).toOptional());
+            cluster ->
+                ServiceResult.of(
+                        () -> LeaderRetry.call(cluster, () -> EndOffsets.of(cluster, topic)))
+                    .toOptional());
   }
 
   /**

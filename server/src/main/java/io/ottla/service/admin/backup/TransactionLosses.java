@@ -9,7 +9,6 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.backup.RestorePlan.TopicCopy;
@@ -115,20 +114,27 @@ record TransactionLosses(Cluster cluster, ReplayedCluster backup, RestorePlan pl
 
   private TransactionReport report(DataGroup group) throws RestoreRejectedException {
     var query = new ReportTransactions(/* needsReadBarrier= */ true);
-    return valueOrThrow(LeaderRetry.call(cluster, () -> group.queryLeader(query)));
+    return valueOrThrow(
+        ServiceResult.of(() -> LeaderRetry.call(cluster, () -> group.queryLeader(query))));
   }
 
   private void submit(DataGroup group, TransactionCommand command) throws RestoreRejectedException {
-    var _ = valueOrThrow(LeaderRetry.call(cluster, () -> trySubmit(group, command)));
+    var _ =
+        valueOrThrow(
+            ServiceResult.of(
+                () ->
+                    LeaderRetry.call(
+                        cluster,
+                        () -> ServiceResult.ofVoid(() -> trySubmit(group, command)).orThrow())));
   }
 
-  private static ServiceResult<Done> trySubmit(DataGroup group, TransactionCommand command) {
+  private static void trySubmit(DataGroup group, TransactionCommand command) {
     CommandResult result = group.submit(command);
-    return result instanceof CommandResult.Done
-            || result instanceof CommandResult.TransactionOutcome
-        ? ServiceResult.ok(Done.DONE)
-        : ServiceResult.rejected(
-            DataGroup.commandFailed(
-                ErrorCode.NO_LEADER, "data group " + group.number() + " is unavailable", result));
+    if (!(result instanceof CommandResult.Done)
+        && !(result instanceof CommandResult.TransactionOutcome)) {
+      throw DataGroup.commandFailed(
+              ErrorCode.NO_LEADER, "data group " + group.number() + " is unavailable", result)
+          .exception();
+    }
   }
 }

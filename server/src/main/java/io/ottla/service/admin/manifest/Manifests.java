@@ -69,8 +69,8 @@ public final class Manifests {
   }
 
   /** Returns the changes that {@link #apply} would make if it were forced. */
-  public ServiceResult<List<ResourceChange>> dryRun(Optional<String> cluster, Manifest manifest) {
-    return plan(cluster, manifest).map(Manifests::changesOf);
+  public List<ResourceChange> dryRun(Optional<String> cluster, Manifest manifest) {
+    return changesOf(plan(cluster, manifest));
   }
 
   /**
@@ -79,73 +79,70 @@ public final class Manifests {
    *
    * @return the changes, or an error. Its message says so if some changes may have been made
    */
-  public ServiceResult<List<ResourceChange>> apply(
-      Optional<String> cluster, Manifest manifest, boolean isForced) {
+  public List<ResourceChange> apply(Optional<String> cluster, Manifest manifest, boolean isForced) {
     Optional<ClusterView> preview = deployment.creator().preview(cluster);
     if (preview.isEmpty()) {
       return applyToCluster(cluster, manifest, isForced);
     }
-    return planAgainst(Optional.empty(), preview.get(), manifest, isForced)
-        .then(
-            steps ->
-                steps.isEmpty()
-                    ? ServiceResult.ok(List.of())
-                    : applyToCluster(cluster, manifest, isForced));
+    List<Step> steps = planAgainst(Optional.empty(), preview.get(), manifest, isForced);
+    return steps.isEmpty() ? List.of() : applyToCluster(cluster, manifest, isForced);
   }
 
-  private ServiceResult<List<ResourceChange>> applyToCluster(
+  private List<ResourceChange> applyToCluster(
       Optional<String> name, Manifest manifest, boolean isForced) {
-    return deployment
-        .creator()
-        .ensureCluster(name)
-        .then(_ -> planForExistingCluster(name, manifest, isForced))
-        .then(steps -> isForced ? ServiceResult.ok(steps) : requireNoDataLoss(steps))
-        .then(steps -> run(steps, () -> applyToCluster(name, manifest, isForced)));
+    deployment.creator().ensureCluster(name);
+    List<Step> stepsTmp0 = planForExistingCluster(name, manifest, isForced);
+    List<Step> steps = isForced ? stepsTmp0 : requireNoDataLoss(stepsTmp0);
+    return run(steps, () -> ServiceResult.of(() -> applyToCluster(name, manifest, isForced)));
   }
 
-  private ServiceResult<List<Step>> plan(Optional<String> name, Manifest manifest) {
+  private List<Step> plan(Optional<String> name, Manifest manifest) {
     return deployment
         .creator()
         .preview(name)
-        .map(view -> planAgainst(Optional.empty(), view, manifest, /* isForced= */ true))
-        .orElseGet(() -> planForExistingCluster(name, manifest, /* isForced= */ true));
+        .map(
+            view ->
+                ServiceResult.of(
+                    () -> planAgainst(Optional.empty(), view, manifest, /* isForced= */ true)))
+        .orElseGet(
+            () ->
+                ServiceResult.of(
+                    () -> planForExistingCluster(name, manifest, /* isForced= */ true)))
+        .orThrow();
   }
 
-  private ServiceResult<List<Step>> planForExistingCluster(
+  private List<Step> planForExistingCluster(
       Optional<String> name, Manifest manifest, boolean isForced) {
-    return currentCluster(name)
-        .then(
-            cluster ->
-                name.isPresent() ? ServiceResult.ok(cluster) : requireReachable(cluster, manifest))
-        .then(cluster -> planAgainst(Optional.of(cluster), cluster.view(), manifest, isForced));
+    ServingCluster clusterTmp1 = currentCluster(name);
+    ServingCluster cluster =
+        name.isPresent() ? clusterTmp1 : requireReachable(clusterTmp1, manifest);
+    return planAgainst(Optional.of(cluster), cluster.view(), manifest, isForced);
   }
 
   /** Fails if requests without a cluster name would not reach a topic of the manifest. */
-  private ServiceResult<ServingCluster> requireReachable(
-      ServingCluster cluster, Manifest manifest) {
+  private ServingCluster requireReachable(ServingCluster cluster, Manifest manifest) {
     ServiceResult<Done> result = ServiceResult.ok(Done.DONE);
     for (Manifest.TopicEntry entry : manifest.topics()) {
       result =
           result.then(
               _ ->
-                  deployment
-                      .topicClaimer()
-                      .requireReachable(cluster, entry.request().name())
+                  ServiceResult.ofVoid(
+                          () ->
+                              deployment
+                                  .topicClaimer()
+                                  .requireReachable(cluster, entry.request().name()))
                       .mapError(entry.location()::locate));
     }
-    return result.map(_ -> cluster);
+    result.orThrow();
+    return cluster;
   }
 
-  private ServiceResult<List<Step>> planAgainst(
+  private List<Step> planAgainst(
       Optional<ServingCluster> cluster, ClusterView view, Manifest manifest, boolean isForced) {
     var schemas = new SchemaSteps(new Schemas(deployment, permissions), permissions, view);
-    return schemas
-        .plan(manifest.schemas())
-        .then(
-            first ->
-                planner(cluster, schemas.view())
-                    .plan(manifest, isForced)
-                    .map(rest -> Stream.concat(first.stream(), rest.stream()).toList()));
+    List<Step> first = schemas.plan(manifest.schemas());
+    List<Step> rest = planner(cluster, schemas.view()).plan(manifest, isForced);
+    return Stream.concat(first.stream(), rest.stream()).toList();
   }
 
   private ManifestPlanner planner(Optional<ServingCluster> cluster, ClusterView view) {
@@ -154,17 +151,15 @@ public final class Manifests {
   }
 
   /** Resolves a cluster whose view is current, because a stale one could hide a difference. */
-  private ServiceResult<ServingCluster> currentCluster(Optional<String> name) {
-    return deployment
-        .cluster(name)
-        .then(
-            cluster ->
-                cluster.awaitCurrentView()
-                    ? ServiceResult.ok(cluster)
-                    : ServiceResult.rejected(cluster.staleViewError()));
+  private ServingCluster currentCluster(Optional<String> name) {
+    ServingCluster cluster = deployment.cluster(name);
+    if (!cluster.awaitCurrentView()) {
+      throw cluster.staleViewError().exception();
+    }
+    return cluster;
   }
 
-  private static ServiceResult<List<Step>> requireNoDataLoss(List<Step> steps) {
+  private static List<Step> requireNoDataLoss(List<Step> steps) {
     for (Step step : steps) {
       ResourceChange change = step.change();
       for (ResourceChange.FieldChange field : change.fields()) {
@@ -174,11 +169,11 @@ public final class Manifests {
                   .formatted(field.name(), change.kind(), change.name());
           ServiceError error =
               ServiceError.of(ErrorCode.DATA_LOSS_NOT_ALLOWED, detail).inField(field.name());
-          return ServiceResult.rejected(step.location().locate(error));
+          throw step.location().locate(error).exception();
         }
       }
     }
-    return ServiceResult.ok(steps);
+    return steps;
   }
 
   /**
@@ -187,7 +182,7 @@ public final class Manifests {
    * @param applyAgain called at the end if other requests have created some of the resources, whose
    *     settings may differ from the declared ones
    */
-  private static ServiceResult<List<ResourceChange>> run(
+  private static List<ResourceChange> run(
       List<Step> steps, Supplier<ServiceResult<List<ResourceChange>>> applyAgain) {
     List<ResourceChange> changes = new ArrayList<>();
     for (Step step : steps) {
@@ -197,12 +192,14 @@ public final class Manifests {
         String progress =
             "stopped after %s of %s changes (apply the manifest again to finish)"
                 .formatted(changes.size(), steps.size());
-        return ServiceResult.rejected(step.location().locate(error.withContext(progress)));
+        throw step.location().locate(error.withContext(progress)).exception();
       }
     }
-    return changes.size() == steps.size()
-        ? ServiceResult.ok(changes)
-        : applyAgain.get().map(rest -> Stream.concat(changes.stream(), rest.stream()).toList());
+    if (changes.size() == steps.size()) {
+      return changes;
+    }
+    List<ResourceChange> rest = applyAgain.get().orThrow();
+    return Stream.concat(changes.stream(), rest.stream()).toList();
   }
 
   private static List<ResourceChange> changesOf(List<Step> steps) {
@@ -223,8 +220,7 @@ public final class Manifests {
    * @param withUrls whether to include the URLs of webhooks
    * @param withSecrets whether to include their signing secrets and custom headers
    */
-  public ServiceResult<Export> export(
-      Optional<String> cluster, boolean withUrls, boolean withSecrets) {
+  public Export export(Optional<String> cluster, boolean withUrls, boolean withSecrets) {
     var audit =
         AuditedOperation.begin(OperationType.MANIFEST_EXPORT, "")
             .in(cluster)
@@ -238,9 +234,14 @@ public final class Manifests {
             .creator()
             .preview(cluster)
             .map(ServiceResult::ok)
-            .orElseGet(() -> currentCluster(cluster).map(ServingCluster::view));
+            .orElseGet(
+                () -> ServiceResult.of(() -> currentCluster(cluster)).map(ServingCluster::view));
     audit.in(snapshot.toOptional().flatMap(ClusterView::identity).map(ClusterIdentity::name));
-    return audit.end(snapshot.map(view -> export(view, withUrls, withSecrets)));
+    return audit.call(
+        () -> {
+          ClusterView view = snapshot.orThrow();
+          return export(view, withUrls, withSecrets);
+        });
   }
 
   private static Export export(ClusterView view, boolean withUrls, boolean withSecrets) {

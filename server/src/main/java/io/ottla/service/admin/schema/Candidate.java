@@ -7,8 +7,8 @@ import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.memory.FairPermits;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.Compatibility;
 import io.ottla.state.schema.RegisteredSchema;
@@ -77,27 +77,26 @@ final class Candidate {
    * Parses a schema and passes it to a function, which must neither retain it nor perform I/O.
    * Blocks for a permit.
    */
-  static <T> ServiceResult<T> use(
-      SchemaRegistry registry,
-      SchemaDefinition definition,
-      Function<Candidate, ServiceResult<T>> function) {
+  static <T> T use(
+      SchemaRegistry registry, SchemaDefinition definition, Function<Candidate, T> function) {
     try (var permit = PERMITS.tryAcquire(TIMEOUT).orElse(null)) {
-      return permit == null
-          ? ServiceResult.rejected(ErrorCode.OVERLOADED, "too many schemas are being checked")
-          : CompiledSchemas.parse(registry, definition)
-              .then(parsed -> function.apply(new Candidate(registry, definition, parsed)));
+      if (permit == null) {
+        throw new ServiceException(ErrorCode.OVERLOADED, "too many schemas are being checked");
+      }
+      ParsedSchema parsed = CompiledSchemas.parse(registry, definition);
+      return function.apply(new Candidate(registry, definition, parsed));
     }
   }
 
   /** Fails if listings would return far more than the registry stores. */
-  ServiceResult<Done> checkTextSize() {
-    return parsed.text().length()
-            <= MAX_TEXT_EXPANSION * definition.text().length() + UNCOUNTED_TEXT_CHARS
-        ? ServiceResult.ok(Done.DONE)
-        : ServiceResult.rejected(
-            ErrorCode.INVALID_SCHEMA,
-            "Invalid schema: its text is much larger than its descriptor; register the text"
-                + " instead");
+  void checkTextSize() {
+    if (parsed.text().length()
+        > MAX_TEXT_EXPANSION * definition.text().length() + UNCOUNTED_TEXT_CHARS) {
+      throw new ServiceException(
+          ErrorCode.INVALID_SCHEMA,
+          "Invalid schema: its text is much larger than its descriptor; register the text"
+              + " instead");
+    }
   }
 
   ParsedSchema parsed() {
@@ -140,29 +139,28 @@ final class Candidate {
    * Returns why this schema cannot follow the given versions, or an empty list if it can. Stops at
    * the latest version that conflicts. The last element names a way out.
    */
-  ServiceResult<List<String>> incompatibilities(
-      List<SubjectVersion> versions, Compatibility level) {
+  List<String> incompatibilities(List<SubjectVersion> versions, Compatibility level) {
     if (versions.isEmpty() || level == Compatibility.NONE) {
-      return ServiceResult.ok(List.of());
+      return List.of();
     }
     long startNanos = System.nanoTime();
     List<SubjectVersion> relevant = level.isTransitive() ? versions : List.of(versions.getLast());
     for (SubjectVersion version : relevant.reversed()) {
       if (System.nanoTime() - startNanos > TIMEOUT.toNanos()) {
-        return ServiceResult.rejected(
+        throw new ServiceException(
             ErrorCode.OVERLOADED,
             "the compatibility check timed out; delete old versions, or use a level that is not"
                 + " transitive");
       }
       FilterThrottle.yieldIfVirtual();
       ServiceResult<List<String>> reasons =
-          CompiledSchemas.get(registry, version.schema())
+          ServiceResult.of(() -> CompiledSchemas.get(registry, version.schema()))
               .map(earlier -> compare(earlier, version, level));
       if (reasons.toOptional().filter(List::isEmpty).isEmpty()) {
-        return reasons;
+        return reasons.orThrow();
       }
     }
-    return ServiceResult.ok(List.of());
+    return List.of();
   }
 
   private List<String> compare(ParsedSchema earlier, SubjectVersion version, Compatibility level) {

@@ -4,9 +4,9 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
@@ -66,12 +66,12 @@ public final class SchemaPlanner {
   }
 
   /** Plans a registration. A new version must have an id exactly if the mode is {@code IMPORT}. */
-  public ServiceResult<Plan<Registered>> register(Registration request) {
+  public Plan<Registered> register(Registration request) {
     return register(request, registry.mode(request.subject()) == RegistryMode.IMPORT);
   }
 
   /** Plans a registration, where the caller decides whether it is an import. */
-  public ServiceResult<Plan<Registered>> register(Registration request, boolean isImport) {
+  public Plan<Registered> register(Registration request, boolean isImport) {
     return registerUnlessAmong(
         registry.subject(request.subject()).liveVersions(), request, isImport);
   }
@@ -80,7 +80,7 @@ public final class SchemaPlanner {
    * Like {@link #register}, but the schema must be the subject's latest version afterwards. If only
    * an earlier version has it, it is added again.
    */
-  public ServiceResult<Plan<Registered>> registerAsLatest(Registration request, boolean isImport) {
+  public Plan<Registered> registerAsLatest(Registration request, boolean isImport) {
     List<SubjectVersion> live = registry.subject(request.subject()).liveVersions();
     List<Integer> later =
         live.stream()
@@ -97,7 +97,7 @@ public final class SchemaPlanner {
         registry.subject(request.subject()).latest().stream().toList(), request, isImport);
   }
 
-  private ServiceResult<Plan<Registered>> registerUnlessAmong(
+  private Plan<Registered> registerUnlessAmong(
       List<SubjectVersion> versions, Registration request, boolean isImport) {
     List<SubjectVersion> acceptable = versions.stream().filter(request::accepts).toList();
     Optional<SubjectVersion> identical =
@@ -111,16 +111,16 @@ public final class SchemaPlanner {
         candidate ->
             candidate
                 .findIn(acceptable)
-                .map(SchemaPlanner::alreadyRegistered)
-                .orElseGet(() -> addVersion(request, candidate, isImport)));
+                .map(arg0 -> ServiceResult.of(() -> alreadyRegistered(arg0)))
+                .orElseGet(() -> ServiceResult.of(() -> addVersion(request, candidate, isImport)))
+                .orThrow());
   }
 
-  private static ServiceResult<Plan<Registered>> alreadyRegistered(SubjectVersion version) {
+  private static Plan<Registered> alreadyRegistered(SubjectVersion version) {
     return unchanged(new Registered(version.schemaId(), version.number()));
   }
 
-  private ServiceResult<Plan<Registered>> addVersion(
-      Registration request, Candidate candidate, boolean isImport) {
+  private Plan<Registered> addVersion(Registration request, Candidate candidate, boolean isImport) {
     String subject = request.subject();
     List<SubjectVersion> versions = registry.subject(subject).versions();
     int nextNumber = versions.isEmpty() ? 1 : versions.getLast().number() + 1;
@@ -131,27 +131,40 @@ public final class SchemaPlanner {
             request.version().orElse(nextNumber),
             candidate.withId(id),
             permissions.owner());
-    return checkName(subject)
-        .then(_ -> isImport ? requireOperator("import schemas") : authorizeRegistration(subject))
-        .then(_ -> checkWritable(subject))
-        .then(_ -> isImport ? checkImport(request, addition) : checkNotImport(request, nextNumber))
-        .then(_ -> checkVersionCount(subject, versions.size()))
-        .then(_ -> candidate.checkTextSize())
-        .then(_ -> checkReferences(request.definition()))
-        .then(_ -> checkUsableByTopic(subject, candidate.parsed(), ErrorCode.INVALID_SCHEMA))
-        .then(_ -> isImport ? valid() : checkCompatibility(subject, candidate))
-        .map(_ -> new Plan<>(Optional.of(addition), new Registered(id, addition.number())));
+    checkName(subject);
+    if (isImport) {
+      requireOperator("import schemas");
+    } else {
+      authorizeRegistration(subject);
+    }
+    checkWritable(subject);
+    if (isImport) {
+      checkImport(request, addition);
+    } else {
+      checkNotImport(request, nextNumber);
+    }
+    checkVersionCount(subject, versions.size());
+    candidate.checkTextSize();
+    checkReferences(request.definition());
+    checkUsableByTopic(subject, candidate.parsed(), ErrorCode.INVALID_SCHEMA);
+    if (isImport) {
+      valid();
+    } else {
+      checkCompatibility(subject, candidate);
+    }
+    return new Plan<>(Optional.of(addition), new Registered(id, addition.number()));
   }
 
-  private ServiceResult<Done> authorizeRegistration(String subject) {
+  private void authorizeRegistration(String subject) {
     boolean isProducer =
         Names.topicOfSubject(subject).filter(topic -> allows(Action.PRODUCE, topic)).isPresent();
     if (allows(Action.REGISTER, subject)
         || (isProducer && view.validationOfSubject(subject) == SchemaValidation.OFF)) {
-      return valid();
+      valid();
+      return;
     }
     String hint = isProducer ? "; produce does not include it while the topic validates" : "";
-    return ServiceResult.rejected(
+    throw new ServiceException(
         ErrorCode.FORBIDDEN, "missing permission: register subject " + subject + hint);
   }
 
@@ -160,78 +173,88 @@ public final class SchemaPlanner {
         .allowsTopic(view.identity().orElseThrow().name(), name);
   }
 
-  private ServiceResult<Done> requireOperator(String purpose) {
-    return permissions.allows(Action.OPERATE)
-        ? valid()
-        : ServiceResult.rejected(ErrorCode.FORBIDDEN, "only an operator may " + purpose);
-  }
-
-  private static ServiceResult<Done> checkName(String subject) {
-    if (subject.startsWith(":.")) {
-      return ServiceResult.rejected(
-          ServiceError.invalid("subject", "schema contexts are not supported"));
+  private void requireOperator(String purpose) {
+    if (!permissions.allows(Action.OPERATE)) {
+      throw new ServiceException(ErrorCode.FORBIDDEN, "only an operator may " + purpose);
     }
-    return Names.isSubjectName(subject)
-        ? valid()
-        : ServiceResult.rejected(
-            ServiceError.invalid(
-                "subject",
-                "a subject must have 1 to 255 printable characters, and not be . or .."));
+    valid();
   }
 
-  private ServiceResult<Done> checkWritable(String subject) {
-    return registry.mode(subject) == RegistryMode.READONLY
-        ? notAllowed("the mode is READONLY")
-        : valid();
+  private static void checkName(String subject) {
+    if (subject.startsWith(":.")) {
+      throw ServiceError.invalid("subject", "schema contexts are not supported").exception();
+    }
+    if (!Names.isSubjectName(subject)) {
+      throw ServiceError.invalid(
+              "subject", "a subject must have 1 to 255 printable characters, and not be . or ..")
+          .exception();
+    }
+    valid();
   }
 
-  private ServiceResult<Done> checkImport(Registration request, AddVersion addition) {
+  private void checkWritable(String subject) {
+    if (registry.mode(subject) == RegistryMode.READONLY) {
+      notAllowed("the mode is READONLY");
+    } else {
+      valid();
+    }
+  }
+
+  private void checkImport(Registration request, AddVersion addition) {
     RegisteredSchema schema = addition.schema();
     if (request.id().isEmpty()) {
-      return notAllowed("the mode is IMPORT, so a new version needs an id");
+      notAllowed("the mode is IMPORT, so a new version needs an id");
+      return;
     }
     if (schema.id() == 0) {
-      return notAllowed("id 0 is not supported, because values with it are never decoded");
+      notAllowed("id 0 is not supported, because values with it are never decoded");
+      return;
     }
     if (!registry.schema(schema.id()).orElse(schema).fingerprint().equals(schema.fingerprint())) {
-      return notAllowed("id " + schema.id() + " belongs to another schema");
+      notAllowed("id " + schema.id() + " belongs to another schema");
+      return;
     }
     Optional<SubjectVersion> existing =
         registry.subject(addition.subject()).version(addition.number());
-    return existing.isPresent() && existing.get().schemaId() != schema.id()
-        ? notAllowed("version " + addition.number() + " has the id " + existing.get().schemaId())
-        : valid();
-  }
-
-  private static ServiceResult<Done> checkNotImport(Registration request, int nextNumber) {
-    if (request.id().isPresent()) {
-      return notAllowed("an id can be chosen only in the mode IMPORT");
+    if (existing.isPresent() && existing.get().schemaId() != schema.id()) {
+      notAllowed("version " + addition.number() + " has the id " + existing.get().schemaId());
+    } else {
+      valid();
     }
-    return request.version().orElse(nextNumber) == nextNumber
-        ? valid()
-        : notAllowed(
-            "the next version is " + nextNumber + ", and only an import can choose another");
   }
 
-  private static ServiceResult<Done> checkVersionCount(String subject, int count) {
-    return count < MAX_VERSIONS_PER_SUBJECT
-        ? valid()
-        : ServiceResult.rejected(
-            ErrorCode.TOO_MANY_SCHEMAS,
-            "subject %s has the maximum of %s versions; permanently delete unused ones"
-                .formatted(subject, count));
+  private static void checkNotImport(Registration request, int nextNumber) {
+    if (request.id().isPresent()) {
+      notAllowed("an id can be chosen only in the mode IMPORT");
+      return;
+    }
+    if (request.version().orElse(nextNumber) == nextNumber) {
+      valid();
+    } else {
+      notAllowed("the next version is " + nextNumber + ", and only an import can choose another");
+    }
   }
 
-  private ServiceResult<Done> checkReferences(SchemaDefinition definition) {
+  private static void checkVersionCount(String subject, int count) {
+    if (count >= MAX_VERSIONS_PER_SUBJECT) {
+      throw new ServiceException(
+          ErrorCode.TOO_MANY_SCHEMAS,
+          "subject %s has the maximum of %s versions; permanently delete unused ones"
+              .formatted(subject, count));
+    }
+    valid();
+  }
+
+  private void checkReferences(SchemaDefinition definition) {
     for (SchemaDefinition.Reference reference : definition.references()) {
       if (registry.resolve(reference).orElseThrow().deleted()) {
-        return ServiceResult.rejected(
+        throw new ServiceException(
             ErrorCode.INVALID_SCHEMA,
             "Invalid schema: it refers to version %s of subject %s, which is deleted"
                 .formatted(reference.version(), reference.subject()));
       }
     }
-    return valid();
+    valid();
   }
 
   private SchemaValidation validationBy(String subject) {
@@ -247,53 +270,52 @@ public final class SchemaPlanner {
         .isPresent();
   }
 
-  private ServiceResult<Done> checkUsableByTopic(
-      String subject, ParsedSchema schema, ErrorCode code) {
+  private void checkUsableByTopic(String subject, ParsedSchema schema, ErrorCode code) {
     SchemaValidation validation = validationBy(subject);
     if (validation == SchemaValidation.OFF) {
-      return valid();
+      valid();
+      return;
     }
     Optional<String> obstacle =
         validation == SchemaValidation.PLAIN && schema.format() != SchemaFormat.JSON
             ? Optional.of("plain validation requires a JSON Schema")
             : schema.validationObstacle();
-    return obstacle.isEmpty()
-        ? valid()
-        : ServiceResult.rejected(
-            code,
-            "after this change, the topic of subject %s could not validate its events: %s"
-                .formatted(subject, obstacle.get()));
+    if (obstacle.isPresent()) {
+      throw new ServiceException(
+          code,
+          "after this change, the topic of subject %s could not validate its events: %s"
+              .formatted(subject, obstacle.get()));
+    }
+    valid();
   }
 
-  private ServiceResult<Done> checkCompatibility(String subject, Candidate candidate) {
+  private void checkCompatibility(String subject, Candidate candidate) {
     Compatibility level = registry.compatibility(subject);
     String summary =
         "Schema being registered is incompatible with an earlier schema of subject %s (%s): "
             .formatted(subject, level);
-    return candidate
-        .incompatibilities(registry.subject(subject).liveVersions(), level)
-        .then(
-            reasons ->
-                reasons.isEmpty()
-                    ? valid()
-                    : ServiceResult.rejected(
-                        ErrorCode.INCOMPATIBLE_SCHEMA, summary + String.join("; ", reasons)));
+    List<String> reasons =
+        candidate.incompatibilities(registry.subject(subject).liveVersions(), level);
+    if (!reasons.isEmpty()) {
+      throw new ServiceException(
+          ErrorCode.INCOMPATIBLE_SCHEMA, summary + String.join("; ", reasons));
+    }
+    valid();
   }
 
   /** Plans the deletion of all versions. The result has their numbers. */
-  public ServiceResult<Plan<List<Integer>>> deleteSubject(String subject, boolean permanent) {
-    return SchemaQueries.versions(registry, subject, true)
-        .then(versions -> delete(subject, versions, permanent));
+  public Plan<List<Integer>> deleteSubject(String subject, boolean permanent) {
+    List<SubjectVersion> versions = SchemaQueries.versions(registry, subject, true);
+    return delete(subject, versions, permanent);
   }
 
   /** Plans the deletion of one version, or of the latest live one if the number is empty. */
-  public ServiceResult<Plan<List<Integer>>> deleteVersion(
-      String subject, OptionalInt number, boolean permanent) {
-    return SchemaQueries.version(registry, subject, number, number.isPresent())
-        .then(version -> delete(subject, List.of(version), permanent));
+  public Plan<List<Integer>> deleteVersion(String subject, OptionalInt number, boolean permanent) {
+    SubjectVersion version = SchemaQueries.version(registry, subject, number, number.isPresent());
+    return delete(subject, List.of(version), permanent);
   }
 
-  private ServiceResult<Plan<List<Integer>>> delete(
+  private Plan<List<Integer>> delete(
       String subject, List<SubjectVersion> versions, boolean permanent) {
     List<Integer> numbers =
         versions.stream()
@@ -301,61 +323,62 @@ public final class SchemaPlanner {
             .map(SubjectVersion::number)
             .toList();
     if (permanent && numbers.size() < versions.size()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.SCHEMA_NOT_SOFT_DELETED, "a permanent deletion must follow a soft one");
     }
     if (numbers.isEmpty()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.SCHEMA_SOFT_DELETED,
           "already soft-deleted; set permanent=true to free the space");
     }
     var deletion = new DeleteVersions(subject, numbers, permanent);
-    return requireOperator("delete schemas")
-        .then(_ -> checkWritable(subject))
-        .then(_ -> checkUnreferenced(deletion))
-        .then(_ -> checkRemainingVersions(deletion))
-        .map(_ -> new Plan<>(Optional.of(deletion), numbers));
+    requireOperator("delete schemas");
+    checkWritable(subject);
+    checkUnreferenced(deletion);
+    checkRemainingVersions(deletion);
+    return new Plan<>(Optional.of(deletion), numbers);
   }
 
-  private ServiceResult<Done> checkUnreferenced(DeleteVersions deletion) {
+  private void checkUnreferenced(DeleteVersions deletion) {
     SubjectVersion referrer = registry.findBlockingReferrer(deletion).orElse(null);
-    return referrer == null
-        ? valid()
-        : ServiceResult.rejected(
-            ErrorCode.SCHEMA_IN_USE,
-            "version %s of subject %s refers to this schema; delete it %s"
-                .formatted(
-                    referrer.number(),
-                    referrer.subject(),
-                    deletion.permanent() ? "permanently first" : "first"));
+    if (referrer != null) {
+      throw new ServiceException(
+          ErrorCode.SCHEMA_IN_USE,
+          "version %s of subject %s refers to this schema; delete it %s"
+              .formatted(
+                  referrer.number(),
+                  referrer.subject(),
+                  deletion.permanent() ? "permanently first" : "first"));
+    }
+    valid();
   }
 
-  private ServiceResult<Done> checkRemainingVersions(DeleteVersions deletion) {
+  private void checkRemainingVersions(DeleteVersions deletion) {
     String subject = deletion.subject();
     if (deletion.permanent() || validationBy(subject) == SchemaValidation.OFF) {
-      return valid();
+      valid();
+      return;
     }
     List<SubjectVersion> remaining =
         registry.subject(subject).liveVersions().stream()
             .filter(version -> !deletion.numbers().contains(version.number()))
             .toList();
     if (remaining.isEmpty()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.SCHEMA_IN_USE,
           "a topic validates its events with subject "
               + subject
               + "; set its schema_validation to off first");
     }
-    return CompiledSchemas.get(registry, remaining.getLast().schema())
-        .then(latest -> checkUsableByTopic(subject, latest, ErrorCode.SCHEMA_IN_USE));
+    ParsedSchema latest = CompiledSchemas.get(registry, remaining.getLast().schema());
+    checkUsableByTopic(subject, latest, ErrorCode.SCHEMA_IN_USE);
   }
 
   /**
    * Plans a change of a subject's own settings, or of {@link SchemaRegistry#DEFAULTS}. The result
    * has the settings that were in force before.
    */
-  public ServiceResult<Plan<SubjectSettings>> configure(
-      String subject, UnaryOperator<SubjectSettings> update) {
+  public Plan<SubjectSettings> configure(String subject, UnaryOperator<SubjectSettings> update) {
     SubjectSettings own = registry.ownSettings(subject);
     SubjectSettings effective = registry.effectiveSettings(subject);
     SubjectSettings updated = update.apply(own);
@@ -365,13 +388,18 @@ public final class SchemaPlanner {
     if (updated.equals(own) || isConfirmation) {
       return unchanged(effective);
     }
-    return requireOperator("change the settings of the schema registry")
-        .then(_ -> subject.equals(SchemaRegistry.DEFAULTS) ? valid() : checkName(subject))
-        .then(_ -> updated.mode().equals(own.mode()) ? checkWritable(subject) : valid())
-        .map(
-            _ ->
-                new Plan<>(
-                    Optional.of(new SchemaChange.ReplaceSettings(subject, updated)), effective));
+    requireOperator("change the settings of the schema registry");
+    if (subject.equals(SchemaRegistry.DEFAULTS)) {
+      valid();
+    } else {
+      checkName(subject);
+    }
+    if (updated.mode().equals(own.mode())) {
+      checkWritable(subject);
+    } else {
+      valid();
+    }
+    return new Plan<>(Optional.of(new SchemaChange.ReplaceSettings(subject, updated)), effective);
   }
 
   /**
@@ -379,8 +407,7 @@ public final class SchemaPlanner {
    *
    * @param force whether an import may begin although there are live versions
    */
-  public ServiceResult<Plan<SubjectSettings>> setMode(
-      String subject, RegistryMode mode, boolean force) {
+  public Plan<SubjectSettings> setMode(String subject, RegistryMode mode, boolean force) {
     boolean hasVersions =
         subject.equals(SchemaRegistry.DEFAULTS)
             ? !registry.versions().allMatch(SubjectVersion::deleted)
@@ -391,15 +418,13 @@ public final class SchemaPlanner {
     return configure(subject, settings -> settings.withMode(Optional.of(mode)));
   }
 
-  private static <T> ServiceResult<Plan<T>> unchanged(T result) {
-    return ServiceResult.ok(new Plan<>(Optional.empty(), result));
+  private static <T> Plan<T> unchanged(T result) {
+    return new Plan<>(Optional.empty(), result);
   }
 
-  private static ServiceResult<Done> valid() {
-    return ServiceResult.ok(Done.DONE);
-  }
+  private static void valid() {}
 
-  private static <T> ServiceResult<T> notAllowed(String detail) {
-    return ServiceResult.rejected(ErrorCode.SCHEMA_CHANGE_NOT_ALLOWED, detail);
+  private static <T> T notAllowed(String detail) {
+    throw new ServiceException(ErrorCode.SCHEMA_CHANGE_NOT_ALLOWED, detail);
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
@@ -28,7 +29,7 @@ public final class SchemaQueries {
    * Returns the schema with this id, or {@code SCHEMA_NOT_FOUND}. A live version is preferred,
    * because clients cannot fetch the references of another.
    */
-  public static ServiceResult<RegisteredSchema> schema(SchemaRegistry registry, int id) {
+  public static RegisteredSchema schema(SchemaRegistry registry, int id) {
     Optional<RegisteredSchema> live =
         registry.versionsOf(id).stream()
             .filter(version -> !version.deleted())
@@ -38,7 +39,7 @@ public final class SchemaQueries {
   }
 
   /** Returns at least one version, in ascending order, or {@code SUBJECT_NOT_FOUND}. */
-  public static ServiceResult<List<SubjectVersion>> versions(
+  public static List<SubjectVersion> versions(
       SchemaRegistry registry, String name, boolean includeDeleted) {
     Subject subject = registry.subject(name);
     List<SubjectVersion> versions = includeDeleted ? subject.versions() : subject.liveVersions();
@@ -49,34 +50,31 @@ public final class SchemaQueries {
   }
 
   /** Returns a version, {@code SUBJECT_NOT_FOUND} or {@code SCHEMA_VERSION_NOT_FOUND}. */
-  public static ServiceResult<SubjectVersion> version(
+  public static SubjectVersion version(
       SchemaRegistry registry, String subject, OptionalInt number, boolean includeDeleted) {
-    return versions(registry, subject, includeDeleted)
-        .then(
-            versions -> {
-              int wanted = number.orElse(versions.getLast().number());
-              return require(
-                  versions.stream().filter(version -> version.number() == wanted).findAny(),
-                  ErrorCode.SCHEMA_VERSION_NOT_FOUND,
-                  "Version " + wanted);
-            });
+    List<SubjectVersion> versions = versions(registry, subject, includeDeleted);
+    int wanted = number.orElse(versions.getLast().number());
+    return require(
+        versions.stream().filter(version -> version.number() == wanted).findAny(),
+        ErrorCode.SCHEMA_VERSION_NOT_FOUND,
+        "Version " + wanted);
   }
 
   /** Returns the latest version with the same text or else the same normal form. May block. */
-  public static ServiceResult<SubjectVersion> lookUp(
+  public static SubjectVersion lookUp(
       SchemaRegistry registry,
       String subject,
       SchemaDefinition definition,
       boolean includeDeleted) {
-    return versions(registry, subject, includeDeleted)
-        .then(versions -> lookUp(registry, versions, definition));
+    List<SubjectVersion> versions = versions(registry, subject, includeDeleted);
+    return lookUp(registry, versions, definition);
   }
 
-  private static ServiceResult<SubjectVersion> lookUp(
+  private static SubjectVersion lookUp(
       SchemaRegistry registry, List<SubjectVersion> versions, SchemaDefinition definition) {
     Optional<SubjectVersion> identical = findIdentical(versions, definition);
     return identical.isPresent()
-        ? ServiceResult.ok(identical.get())
+        ? identical.get()
         : Candidate.use(
             registry,
             definition,
@@ -92,7 +90,7 @@ public final class SchemaQueries {
   }
 
   /** Returns why a schema cannot follow the given versions, or an empty list if it can. Blocks. */
-  public static ServiceResult<List<String>> incompatibilities(
+  public static List<String> incompatibilities(
       SchemaRegistry registry,
       String subject,
       SchemaDefinition definition,
@@ -108,14 +106,13 @@ public final class SchemaQueries {
    *
    * @param serialized whether Protobuf is wanted as a descriptor in base64
    */
-  public static ServiceResult<String> text(
-      SchemaRegistry registry, RegisteredSchema schema, boolean serialized) {
+  public static String text(SchemaRegistry registry, RegisteredSchema schema, boolean serialized) {
     boolean mayBeDescriptor = !schema.text().contains(";");
     if (schema.type().equals(SchemaFormat.PROTOBUF.name()) && (serialized || mayBeDescriptor)) {
-      return CompiledSchemas.get(registry, schema)
-          .map(parsed -> serialized ? parsed.serialized() : parsed.text());
+      ParsedSchema parsed = CompiledSchemas.get(registry, schema);
+      return serialized ? parsed.serialized() : parsed.text();
     }
-    return ServiceResult.ok(schema.text());
+    return schema.text();
   }
 
   /**
@@ -124,21 +121,21 @@ public final class SchemaQueries {
    *
    * @param serialized whether Protobuf is wanted as a descriptor in base64
    */
-  public static ServiceResult<SchemaDefinition> normalized(
+  public static SchemaDefinition normalized(
       SchemaRegistry registry, RegisteredSchema schema, boolean serialized) {
     SchemaDefinition submitted = schema.definition();
     List<SchemaDefinition.Reference> references =
         isAvro(schema) ? List.of() : submitted.references();
-    return CompiledSchemas.get(registry, schema)
-        .then(parsed -> normalText(parsed, serialized))
-        .map(text -> new SchemaDefinition(schema.type(), text, references, submitted.metadata()));
+    ParsedSchema parsed = CompiledSchemas.get(registry, schema);
+    String text = normalText(parsed, serialized);
+    return new SchemaDefinition(schema.type(), text, references, submitted.metadata());
   }
 
-  private static ServiceResult<String> normalText(ParsedSchema parsed, boolean serialized) {
+  private static String normalText(ParsedSchema parsed, boolean serialized) {
     try {
-      return ServiceResult.ok(serialized ? parsed.serializedNormalForm() : parsed.normalForm());
+      return serialized ? parsed.serializedNormalForm() : parsed.normalForm();
     } catch (InvalidSchemaException e) {
-      return ServiceResult.rejected(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
+      throw new ServiceException(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
     }
   }
 
@@ -158,9 +155,10 @@ public final class SchemaQueries {
     return schema.type().equals(SchemaFormat.AVRO.name());
   }
 
-  private static <T> ServiceResult<T> require(Optional<T> value, ErrorCode code, String name) {
+  private static <T> T require(Optional<T> value, ErrorCode code, String name) {
     return value
         .map(ServiceResult::ok)
-        .orElseGet(() -> ServiceResult.rejected(code, name + " not found."));
+        .orElseGet(() -> ServiceResult.rejected(code, name + " not found."))
+        .orThrow();
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.cluster.runtime.ClusterDataGroup;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.verification.ClusterCheck.GroupCheck;
 import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
 import io.ottla.state.metadata.Topic;
@@ -50,22 +50,21 @@ public final class CheckCluster {
    * Compares the replicas. If the time limit expires first, the result includes a cursor from which
    * to resume.
    */
-  public ServiceResult<ClusterCheck> check(CheckRequest request) {
-    return deployment
-        .resolveCluster(Optional.of(request.cluster()))
-        .then(cluster -> check(cluster, request));
+  public ClusterCheck check(CheckRequest request) {
+    Cluster cluster = deployment.resolveCluster(Optional.of(request.cluster()));
+    return check(cluster, request);
   }
 
-  private ServiceResult<ClusterCheck> check(Cluster cluster, CheckRequest request) {
+  private ClusterCheck check(Cluster cluster, CheckRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeLimit().toNanos();
     if (cluster.view().topics().isEmpty()) {
       // Every cluster has internal topics, so the metadata is not available yet.
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.NO_LEADER, "cluster " + cluster.name() + " has no reachable leader yet");
     }
     List<Topic> topics = selectTopics(cluster, request.topic());
     if (topics.isEmpty() && request.topic().isPresent()) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.TOPIC_NOT_FOUND,
           "topic " + ServiceError.abbreviate(request.topic().get()) + " does not exist");
     }
@@ -105,12 +104,12 @@ public final class CheckCluster {
     }
   }
 
-  private static ServiceResult<ClusterCheck> toResult(
+  private static ClusterCheck toResult(
       Cluster cluster,
       List<GroupCheck> groups,
       List<PartitionCheck> results,
       Optional<CheckCursor> nextCursor) {
-    return ServiceResult.ok(new ClusterCheck(cluster.name(), groups, results, nextCursor));
+    return new ClusterCheck(cluster.name(), groups, results, nextCursor);
   }
 
   private static List<Topic> selectTopics(Cluster cluster, Optional<String> name) {

@@ -3,9 +3,9 @@ package io.ottla.service.consumer.kafka;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -53,14 +53,14 @@ public final class CoordinatedGroups {
    * Lists the groups coordinated by a data group, sorted by name. Omits groups that the principal
    * may not describe, and the implicit groups of inactive standalone consumers.
    */
-  public ServiceResult<List<CoordinatedGroup>> list(ServingCluster cluster, int dataGroup) {
+  public List<CoordinatedGroup> list(ServingCluster cluster, int dataGroup) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, cluster.dataGroup(dataGroup));
-    return runtime
-        .decide(context -> context.classic().describeAll(context.nowMs()))
-        .then(granted -> list(cluster, runtime, granted.value()));
+    CoordinatorRuntime.GrantedValue<SortedMap<String, ClassicDescription>> granted =
+        runtime.decide(context -> context.classic().describeAll(context.nowMs()));
+    return list(cluster, runtime, granted.value());
   }
 
-  private ServiceResult<List<CoordinatedGroup>> list(
+  private List<CoordinatedGroup> list(
       ServingCluster cluster,
       CoordinatorRuntime runtime,
       SortedMap<String, ClassicDescription> classic) {
@@ -73,32 +73,24 @@ public final class CoordinatedGroups {
         .forEach(group -> persisted.put(group.name(), group));
     AuthorizationContext authorization = describeResolver.authorization();
     persisted.keySet().removeIf(name -> !authorization.allowsGroup(cluster, name));
-    return combine(runtime, persisted.values(), classic)
-        .map(
-            groups ->
-                groups.stream()
-                    .filter(group -> !group.isAbsent() && group.persisted().isListed())
-                    .toList());
+    List<CoordinatedGroup> groups = combine(runtime, persisted.values(), classic);
+    return groups.stream()
+        .filter(group -> !group.isAbsent() && group.persisted().isListed())
+        .toList();
   }
 
   /** Adds the state that only the coordinator's memory has. */
-  private static ServiceResult<List<CoordinatedGroup>> combine(
+  private static List<CoordinatedGroup> combine(
       CoordinatorRuntime runtime,
       Collection<Group> groups,
       Map<String, ClassicDescription> classic) {
     List<String> names = groups.stream().map(Group::name).toList();
-    return runtime
-        .decide(context -> context.coordinators().consumer().describe(names, context.topics()))
-        .map(
-            granted ->
-                groups.stream()
-                    .map(
-                        group ->
-                            combine(
-                                group,
-                                classic.get(group.name()),
-                                granted.value().get(group.name())))
-                    .toList());
+    CoordinatorRuntime.GrantedValue<Map<String, ConsumerDescription>> granted =
+        runtime.decide(
+            context -> context.coordinators().consumer().describe(names, context.topics()));
+    return groups.stream()
+        .map(group -> combine(group, classic.get(group.name()), granted.value().get(group.name())))
+        .toList();
   }
 
   private static CoordinatedGroup combine(
@@ -124,32 +116,27 @@ public final class CoordinatedGroups {
    * Describes a group. Fails with {@code GROUP_NOT_FOUND} if it has neither members nor persisted
    * state.
    */
-  public ServiceResult<CoordinatedGroup> describe(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden = describeResolver.authorization().checkGroup(cluster, name);
-    if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
-    }
+  public CoordinatedGroup describe(ServingCluster cluster, String name) {
+    describeResolver.authorization().checkGroup(cluster, name);
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
-    return runtime
-        .decide(context -> context.classic().describe(name, context.nowMs()))
-        .then(
-            granted -> {
-              Group persisted =
-                  runtime.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
-              return combine(runtime, List.of(persisted), Map.of(name, granted.value()));
-            })
-        .map(List::getFirst)
-        .then(
-            group ->
-                group.isAbsent()
-                    ? ServiceResult.rejected(
-                        ErrorCode.GROUP_NOT_FOUND,
-                        "group " + ServiceError.abbreviate(name) + " does not exist")
-                    : ServiceResult.ok(
-                        new CoordinatedGroup(
-                            redactMembers(cluster, group.persisted()),
-                            group.classic(),
-                            group.consumer())));
+    CoordinatedGroup group =
+        ServiceResult.of(
+                () -> runtime.decide(context -> context.classic().describe(name, context.nowMs())))
+            .then(
+                granted -> {
+                  Group persisted =
+                      runtime.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
+                  return ServiceResult.of(
+                      () -> combine(runtime, List.of(persisted), Map.of(name, granted.value())));
+                })
+            .orThrow()
+            .getFirst();
+    if (group.isAbsent()) {
+      throw new ServiceException(
+          ErrorCode.GROUP_NOT_FOUND, "group " + ServiceError.abbreviate(name) + " does not exist");
+    }
+    return new CoordinatedGroup(
+        redactMembers(cluster, group.persisted()), group.classic(), group.consumer());
   }
 
   /** Returns the group without the member details that the principal may not see. */
@@ -164,12 +151,18 @@ public final class CoordinatedGroups {
   }
 
   /** Deletes a group and its committed offsets. Fails if the group has active members. */
-  public ServiceResult<Done> delete(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden = operateResolver.authorization().checkGroup(cluster, name);
-    return forbidden.isPresent()
-        ? AuditedOperation.begin(OperationType.GROUP_DELETE, name)
-            .in(cluster.name())
-            .end(ServiceResult.rejected(forbidden.get()))
-        : deleteGroup.delete(Optional.of(cluster.name()), name);
+  public void delete(ServingCluster cluster, String name) {
+    Optional<ServiceError> forbidden =
+        ServiceResult.errorOf(() -> operateResolver.authorization().checkGroup(cluster, name));
+    if (forbidden.isPresent()) {
+      AuditedOperation.begin(OperationType.GROUP_DELETE, name)
+          .in(cluster.name())
+          .run(
+              () -> {
+                throw forbidden.get().exception();
+              });
+    } else {
+      deleteGroup.delete(Optional.of(cluster.name()), name);
+    }
   }
 }

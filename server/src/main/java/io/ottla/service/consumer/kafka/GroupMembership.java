@@ -74,7 +74,7 @@ public final class GroupMembership {
      *
      * @throws InterruptedException if the server is shutting down
      */
-    ServiceResult<KafkaGroupReply<T>> await() throws InterruptedException;
+    KafkaGroupReply<T> await() throws InterruptedException;
   }
 
   /** Handles JoinGroup. The reply is available once the join phase of the rebalance completes. */
@@ -85,10 +85,16 @@ public final class GroupMembership {
             .distinct()
             .toList();
     Optional<ServiceError> error =
-        validateSubscription(cluster, request.group(), topics)
-            .or(() -> authorizeMembers(cluster, request.group(), List.of(request.member())));
+        ServiceResult.errorOf(() -> validateSubscription(cluster, request.group(), topics))
+            .or(
+                () ->
+                    ServiceResult.errorOf(
+                        () ->
+                            authorizeMembers(cluster, request.group(), List.of(request.member()))));
     return error.isPresent()
-        ? () -> ServiceResult.rejected(error.get())
+        ? () -> {
+          throw error.get().exception();
+        }
         : begin(
             cluster,
             request,
@@ -102,22 +108,24 @@ public final class GroupMembership {
    *
    * @throws InterruptedException if the server is shutting down
    */
-  public ServiceResult<KafkaGroupReply<SyncResult>> sync(
-      ServingCluster cluster, ClassicRequest.Sync request) throws InterruptedException {
-    Optional<ServiceError> forbidden = authorizeGroup(cluster, request);
-    return forbidden.isPresent()
-        ? ServiceResult.rejected(forbidden.get())
-        : begin(
-                cluster,
-                request,
-                context -> context.classic().sync(request, context.topics(), context.nowMs()),
-                (context, ticket) ->
-                    context.classic().pollSync(ticket, context.topics(), context.nowMs()))
-            .await();
+  public KafkaGroupReply<SyncResult> sync(ServingCluster cluster, ClassicRequest.Sync request)
+      throws InterruptedException {
+    Optional<ServiceError> forbidden =
+        ServiceResult.errorOf(() -> authorizeGroup(cluster, request));
+    if (forbidden.isPresent()) {
+      throw forbidden.get().exception();
+    }
+    return begin(
+            cluster,
+            request,
+            context -> context.classic().sync(request, context.topics(), context.nowMs()),
+            (context, ticket) ->
+                context.classic().pollSync(ticket, context.topics(), context.nowMs()))
+        .await();
   }
 
   /** Handles a heartbeat of the classic protocol, which renews the member's session. */
-  public ServiceResult<KafkaGroupReply<Acknowledged>> heartbeat(
+  public KafkaGroupReply<Acknowledged> heartbeat(
       ServingCluster cluster, ClassicRequest.Heartbeat request) {
     return decide(
         cluster,
@@ -126,27 +134,22 @@ public final class GroupMembership {
   }
 
   /** Handles ConsumerGroupHeartbeat (KIP-848), which members also use to join the group. */
-  public ServiceResult<KafkaGroupReply<ConsumerHeartbeatResult>> heartbeat(
+  public KafkaGroupReply<ConsumerHeartbeatResult> heartbeat(
       ServingCluster cluster, ConsumerRequest request) {
     var requester = new RequestingMember(request.memberId(), request.metadata().instanceId());
-    Optional<ServiceError> error =
-        validateSubscription(cluster, request.group(), request.topics().orElse(List.of()))
-            .or(() -> authorizeMembers(cluster, request.group(), List.of(requester)));
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
-    }
+    validateSubscription(cluster, request.group(), request.topics().orElse(List.of()));
+    authorizeMembers(cluster, request.group(), List.of(requester));
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, request.group());
-    return resolvePattern(cluster, runtime, request)
-        .then(
-            resolved ->
-                runtime.decideFor(
-                    resolver.authorization().owner(),
-                    context ->
-                        context
-                            .coordinators()
-                            .consumer()
-                            .heartbeat(resolved, context.topics(), context.nowMs())))
-        .then(granted -> ServiceResult.ok(granted.value()));
+    ConsumerRequest resolved = resolvePattern(cluster, runtime, request);
+    GrantedValue<KafkaGroupReply<ConsumerHeartbeatResult>> granted =
+        runtime.decideFor(
+            resolver.authorization().owner(),
+            context ->
+                context
+                    .coordinators()
+                    .consumer()
+                    .heartbeat(resolved, context.topics(), context.nowMs()));
+    return granted.value();
   }
 
   /**
@@ -154,61 +157,56 @@ public final class GroupMembership {
    * group, and adds them to the request. If the coordinator has a different pattern by the time it
    * handles the request, it makes the member resend its full state.
    */
-  private ServiceResult<ConsumerRequest> resolvePattern(
+  private ConsumerRequest resolvePattern(
       ServingCluster cluster, CoordinatorRuntime runtime, ConsumerRequest request) {
     String group = request.group();
     String pattern =
         request.effectivePattern(
             runtime.groups().flatMap(groups -> groups.group(group)).orElse(Group.empty(group)));
     if (pattern.isEmpty() || request.epoch() < 0) {
-      return ServiceResult.ok(request);
+      return request;
     }
     Predicate<String> isAllowed =
         topic -> resolver.authorization().allowsTopicInGroup(cluster.name(), topic, group);
-    return patterns
-        .matchingTopics(cluster, pattern)
-        .then(
-            topics ->
-                ServiceResult.ok(
-                    request.withMatches(
-                        new ResolvedPattern(pattern, topics.stream().filter(isAllowed).toList()))));
+    List<String> topics = patterns.matchingTopics(cluster, pattern);
+    return request.withMatches(
+        new ResolvedPattern(pattern, topics.stream().filter(isAllowed).toList()));
   }
 
   /** Handles LeaveGroup, which removes one or more members from their group. */
-  public ServiceResult<KafkaGroupReply<LeaveResult>> leave(
-      ServingCluster cluster, ClassicRequest.Leave request) {
+  public KafkaGroupReply<LeaveResult> leave(ServingCluster cluster, ClassicRequest.Leave request) {
     return decide(
         cluster,
         request,
         context -> context.coordinators().leave(request, context.topics(), context.nowMs()));
   }
 
-  private <T> ServiceResult<KafkaGroupReply<T>> decide(
+  private <T> KafkaGroupReply<T> decide(
       ServingCluster cluster,
       ClassicRequest request,
       Function<DecisionContext, Decision<KafkaGroupReply<T>>> operation) {
-    Optional<ServiceError> forbidden = authorizeGroup(cluster, request);
-    return forbidden.isPresent()
-        ? ServiceResult.rejected(forbidden.get())
-        : coordinators
-            .runtimeFor(cluster, request.group())
-            .decide(operation)
-            .then(granted -> ServiceResult.ok(granted.value()));
+    Optional<ServiceError> forbidden =
+        ServiceResult.errorOf(() -> authorizeGroup(cluster, request));
+    if (forbidden.isPresent()) {
+      throw forbidden.get().exception();
+    }
+    GrantedValue<KafkaGroupReply<T>> granted =
+        coordinators.runtimeFor(cluster, request.group()).decide(operation);
+    return granted.value();
   }
 
   /**
    * Validates the group name and authorizes the group and topics. A member without permission to
    * read a topic is rejected, since partitions assigned to it would never be consumed.
    */
-  private Optional<ServiceError> validateSubscription(
-      ServingCluster cluster, String group, List<String> topics) {
-    return ConsumerRegistration.validateGroupName(Optional.of(group))
-        .or(() -> resolver.authorization().checkGroup(cluster, group))
-        .or(() -> resolver.authorization().checkTopics(cluster.name(), topics, group))
-        .or(() -> ConsumerRegistration.checkNotQueue(cluster, group));
+  private void validateSubscription(ServingCluster cluster, String group, List<String> topics) {
+    ConsumerRegistration.validateGroupName(Optional.of(group));
+    resolver.authorization().checkGroup(cluster, group);
+    resolver.authorization().checkTopics(cluster.name(), topics, group);
+    ConsumerRegistration.checkNotQueue(cluster, group);
   }
 
-  private Optional<ServiceError> authorizeGroup(ServingCluster cluster, ClassicRequest request) {
+  private void authorizeGroup(ServingCluster cluster, ClassicRequest request) {
     List<RequestingMember> requesters =
         switch (request) {
           case ClassicRequest.Join join -> List.of(join.member());
@@ -217,31 +215,32 @@ public final class GroupMembership {
           case ClassicRequest.Commit commit -> List.of(commit.member());
           case ClassicRequest.Leave leave -> leave.members();
         };
-    return resolver
-        .authorization()
-        .checkGroup(cluster, request.group())
-        .or(() -> authorizeMembers(cluster, request.group(), requesters));
+    resolver.authorization().checkGroup(cluster, request.group());
+    authorizeMembers(cluster, request.group(), requesters);
   }
 
   /**
    * Checks that the principal may consume the topics of the existing members that a request names.
    * Member ids and instance ids are not secret, because group descriptions include them.
    */
-  private Optional<ServiceError> authorizeMembers(
+  private void authorizeMembers(
       ServingCluster cluster, String name, List<RequestingMember> requesters) {
     AuthorizationContext authorization = resolver.authorization();
     if (authorization.isUnlimited()) {
-      return Optional.empty();
+
+      return;
     }
     Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, name).localLeader();
     if (leader.isEmpty()) {
-      return Optional.of(CoordinatorErrors.noCoordinator(cluster, name));
+      throw CoordinatorErrors.noCoordinator(cluster, name).exception();
     }
     Group group = leader.get().groups().group(name).orElse(Group.empty(name));
     Predicate<Member> isDenied =
         member ->
-            authorization
-                .checkTopics(cluster.name(), member.subscription().topics(), name)
+            ServiceResult.errorOf(
+                    () ->
+                        authorization.checkTopics(
+                            cluster.name(), member.subscription().topics(), name))
                 .isPresent();
     Set<String> instanceIds =
         requesters.stream()
@@ -259,12 +258,12 @@ public final class GroupMembership {
                 .filter(isDenied)
                 .flatMap(member -> ConsumerMetadata.of(member).instanceId().stream())
                 .anyMatch(instanceIds::contains);
-    return namesDeniedMember || namesDeniedInstance
-        ? Optional.of(
-            ServiceError.of(
-                    ErrorCode.FORBIDDEN, "missing permission: consume the topics of this member")
-                .inField("group"))
-        : Optional.empty();
+    if (namesDeniedMember || namesDeniedInstance) {
+      throw ServiceError.of(
+              ErrorCode.FORBIDDEN, "missing permission: consume the topics of this member")
+          .inField("group")
+          .exception();
+    }
   }
 
   /** Runs an operation on the coordinator, whose result may depend on other members. */
@@ -274,14 +273,17 @@ public final class GroupMembership {
       Function<DecisionContext, Decision<KafkaGroupReply<T>>> operation,
       BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> checkCompletion) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, request.group());
-    return switch (runtime.decideFor(resolver.authorization().owner(), operation)) {
+    return switch (ServiceResult.of(
+        () -> runtime.decideFor(resolver.authorization().owner(), operation))) {
       case ServiceResult.Rejected<GrantedValue<KafkaGroupReply<T>>>(ServiceError error) ->
-          () -> ServiceResult.rejected(error);
+          () -> {
+            throw error.exception();
+          };
       case ServiceResult.Ok<GrantedValue<KafkaGroupReply<T>>>(
               GrantedValue<KafkaGroupReply<T>> granted) ->
           granted.value() instanceof Waiting<T>(Ticket ticket, long _)
               ? () -> awaitCompletion(cluster, runtime, granted, ticket, checkCompletion)
-              : () -> ServiceResult.ok(granted.value());
+              : () -> granted.value();
     };
   }
 
@@ -289,7 +291,7 @@ public final class GroupMembership {
    * Blocks until a pending join or sync completes. The waiter is registered before the first check,
    * so that no wakeup is missed.
    */
-  private static <T> ServiceResult<KafkaGroupReply<T>> awaitCompletion(
+  private static <T> KafkaGroupReply<T> awaitCompletion(
       ServingCluster cluster,
       CoordinatorRuntime runtime,
       GrantedValue<KafkaGroupReply<T>> waiting,
@@ -303,16 +305,18 @@ public final class GroupMembership {
       try {
         while (true) {
           ServiceResult<KafkaGroupReply<T>> result =
-              runtime.decide(
-                  waiting.coordinator(),
-                  context -> {
-                    nowMs.set(context.nowMs());
-                    return checkCompletion.apply(context, ticket);
-                  });
+              ServiceResult.of(
+                  () ->
+                      runtime.decide(
+                          waiting.coordinator(),
+                          context -> {
+                            nowMs.set(context.nowMs());
+                            return checkCompletion.apply(context, ticket);
+                          }));
           if (!(result
               instanceof
               ServiceResult.Ok<KafkaGroupReply<T>>(Waiting<T>(Ticket _, long untilMs)))) {
-            return result;
+            return result.orThrow();
           }
           long waitMs = Math.clamp(untilMs - nowMs.get(), 1, MAX_WAIT_MS);
           waiter.await(Duration.ofMillis(waitMs).toNanos());

@@ -7,6 +7,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -110,21 +111,23 @@ public final class GroupOffsets {
    * Commits the valid offsets of a request. Blocks until they are durable on a majority of
    * replicas.
    */
-  public ServiceResult<CommitOutcome> commit(ServingCluster cluster, KafkaCommitRequest request) {
+  public CommitOutcome commit(ServingCluster cluster, KafkaCommitRequest request) {
     return validateAndCommit(
         cluster,
         request,
         commit -> isReset(cluster, commit) ? reset(cluster, commit) : store(cluster, commit));
   }
 
-  private ServiceResult<KafkaGroupReply<Acknowledged>> store(
+  private KafkaGroupReply<Acknowledged> store(
       ServingCluster cluster, ClassicRequest.Commit commit) {
-    return coordinators
-        .runtimeFor(cluster, commit.group())
-        .decideFor(
-            resolver.authorization().owner(),
-            context -> context.coordinators().commit(commit, context.topics(), context.nowMs()))
-        .map(granted -> granted.value());
+    CoordinatorRuntime.GrantedValue<KafkaGroupReply<Acknowledged>> granted =
+        coordinators
+            .runtimeFor(cluster, commit.group())
+            .decideFor(
+                resolver.authorization().owner(),
+                context ->
+                    context.coordinators().commit(commit, context.topics(), context.nowMs()));
+    return granted.value();
   }
 
   /**
@@ -153,16 +156,16 @@ public final class GroupOffsets {
     return false;
   }
 
-  private ServiceResult<KafkaGroupReply<Acknowledged>> reset(
+  private KafkaGroupReply<Acknowledged> reset(
       ServingCluster cluster, ClassicRequest.Commit commit) {
     var audit =
         AuditedOperation.begin(OperationType.OFFSET_RESET, commit.group()).in(cluster.name());
     OffsetAudit.addOffsets(
         audit, commit.offsets(), CommittedOffset::topic, CommittedOffset::offset);
-    return endAudit(audit, store(cluster, commit));
+    return endAudit(audit, ServiceResult.of(() -> store(cluster, commit)));
   }
 
-  private static <T> ServiceResult<KafkaGroupReply<T>> endAudit(
+  private static <T> KafkaGroupReply<T> endAudit(
       AuditedOperation audit, ServiceResult<KafkaGroupReply<T>> result) {
     if (result instanceof ServiceResult.Ok<?>(KafkaGroupReply.Rejected<?>(KafkaGroupError error))) {
       audit.fail(
@@ -172,7 +175,7 @@ public final class GroupOffsets {
             default -> ErrorCode.GROUP_ACTIVE;
           });
     }
-    return audit.end(result);
+    return audit.call(() -> result.orThrow());
   }
 
   /**
@@ -182,7 +185,7 @@ public final class GroupOffsets {
    * rebalance, therefore, either the transaction has to abort, or every later owner of the
    * partitions sees the pending offsets.
    */
-  public ServiceResult<CommitOutcome> commitInTransaction(
+  public CommitOutcome commitInTransaction(
       ServingCluster cluster,
       KafkaCommitRequest request,
       ProducerKey producer,
@@ -193,21 +196,22 @@ public final class GroupOffsets {
         commit -> stageOffsetsIfMember(cluster, commit, producer, transactionNumber));
   }
 
-  private ServiceResult<KafkaGroupReply<Acknowledged>> stageOffsetsIfMember(
+  private KafkaGroupReply<Acknowledged> stageOffsetsIfMember(
       ServingCluster cluster,
       ClassicRequest.Commit commit,
       ProducerKey producer,
       long transactionNumber) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, commit.group());
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, commit.group());
-    ServiceResult<KafkaGroupReply<Acknowledged>> membership = validateMember(runtime, commit);
+    ServiceResult<KafkaGroupReply<Acknowledged>> membership =
+        ServiceResult.of(() -> validateMember(runtime, commit));
     boolean isAllowed = membership instanceof ServiceResult.Ok<?>(KafkaGroupReply.Ready<?> _);
     if (!isAllowed || commit.offsets().isEmpty()) {
-      return membership;
+      return membership.orThrow();
     }
     ByteBuffer entry = runtime.encodeEntry(ClassicCoordinator.offsetRecords(commit)).orElse(null);
     if (entry == null || entry.remaining() > MAX_PENDING_OFFSET_BYTES) {
-      return ServiceResult.ok(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL));
+      return KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL);
     }
     var pendingOffsets =
         new PendingOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
@@ -218,14 +222,15 @@ public final class GroupOffsets {
     if (result instanceof CommandResult.OverLimit(var exceeded)) {
       ServiceError error = cluster.reject(exceeded);
       // Producers retry after the limit's error, but not after GROUP_FULL.
-      return exceeded.canNeverFit()
-          ? ServiceResult.ok(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL))
-          : ServiceResult.rejected(error);
+      if (!exceeded.canNeverFit()) {
+        throw error.exception();
+      }
+      return KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL);
     }
     if (!result.equals(CommandResult.DONE)) {
-      return ServiceResult.rejected(
-          DataGroup.commandFailed(
-              ErrorCode.NOT_READY, "the transactional offsets could not be stored", result));
+      throw DataGroup.commandFailed(
+              ErrorCode.NOT_READY, "the transactional offsets could not be stored", result)
+          .exception();
     }
     return validateMember(runtime, commit);
   }
@@ -234,22 +239,18 @@ public final class GroupOffsets {
    * Checks that the member may commit. Older producers send no member id or generation; as in
    * Kafka, their commits are accepted.
    */
-  private ServiceResult<KafkaGroupReply<Acknowledged>> validateMember(
+  private KafkaGroupReply<Acknowledged> validateMember(
       CoordinatorRuntime runtime, ClassicRequest.Commit commit) {
     boolean isAnonymous = commit.generation() < 0 && commit.member().memberId().isEmpty();
-    return runtime
-        .decideFor(
+    CoordinatorRuntime.GrantedValue<KafkaGroupReply<Acknowledged>> granted =
+        runtime.decideFor(
             resolver.authorization().owner(),
             context ->
-                context.coordinators().validateCommit(commit, context.topics(), context.nowMs()))
-        .map(
-            granted ->
-                isAnonymous
-                        && !granted
-                            .value()
-                            .equals(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL))
-                    ? new KafkaGroupReply.Ready<>(new Acknowledged())
-                    : granted.value());
+                context.coordinators().validateCommit(commit, context.topics(), context.nowMs()));
+    return isAnonymous
+            && !granted.value().equals(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL))
+        ? new KafkaGroupReply.Ready<>(new Acknowledged())
+        : granted.value();
   }
 
   /**
@@ -280,20 +281,17 @@ public final class GroupOffsets {
         .map(topic -> new NamedTopicPartition(topic.name(), partition.partition()));
   }
 
-  private ServiceResult<CommitOutcome> validateAndCommit(
+  private CommitOutcome validateAndCommit(
       ServingCluster cluster,
       KafkaCommitRequest request,
-      Function<ClassicRequest.Commit, ServiceResult<KafkaGroupReply<Acknowledged>>> committer) {
-    Optional<ServiceError> error = validateGroup(cluster, request.group());
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
-    }
+      Function<ClassicRequest.Commit, KafkaGroupReply<Acknowledged>> committer) {
+    validateGroup(cluster, request.group());
     long nowMs = cluster.clock().millis();
     List<Optional<ErrorCode>> errors = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
     LogBounds bounds = LeaderOffsets.now(cluster);
     for (KafkaCommit commit : request.commits()) {
-      switch (validateCommit(cluster, request.group(), commit)) {
+      switch (ServiceResult.of(() -> validateCommit(cluster, request.group(), commit))) {
         case ServiceResult.Ok<Topic>(Topic topic) -> {
           errors.add(Optional.empty());
           TopicPartition partition = new TopicPartition(topic.id(), commit.partition().partition());
@@ -301,7 +299,7 @@ public final class GroupOffsets {
         }
         case ServiceResult.Rejected<Topic>(ServiceError topicError) -> {
           if (topicError.code() == ErrorCode.NOT_READY) {
-            return ServiceResult.rejected(topicError);
+            throw topicError.exception();
           }
           errors.add(Optional.of(topicError.code()));
         }
@@ -309,7 +307,8 @@ public final class GroupOffsets {
     }
     var commit =
         new ClassicRequest.Commit(request.group(), request.member(), request.generation(), offsets);
-    return committer.apply(commit).map(reply -> new CommitOutcome(reply, errors));
+    KafkaGroupReply<Acknowledged> reply = committer.apply(commit);
+    return new CommitOutcome(reply, errors);
   }
 
   /**
@@ -329,47 +328,44 @@ public final class GroupOffsets {
         : committed.asDivergent();
   }
 
-  private Optional<ServiceError> validateGroup(ServingCluster cluster, String group) {
-    return ConsumerRegistration.validateGroupName(Optional.of(group))
-        .or(() -> resolver.authorization().checkGroup(cluster, group))
-        .or(() -> ConsumerRegistration.checkNotQueue(cluster, group));
+  private void validateGroup(ServingCluster cluster, String group) {
+    ConsumerRegistration.validateGroupName(Optional.of(group));
+    resolver.authorization().checkGroup(cluster, group);
+    ConsumerRegistration.checkNotQueue(cluster, group);
   }
 
-  private ServiceResult<Topic> validateCommit(
-      ServingCluster cluster, String group, KafkaCommit commit) {
+  private Topic validateCommit(ServingCluster cluster, String group, KafkaCommit commit) {
     NamedTopicPartition partition = commit.partition();
     if (!resolver.authorization().allowsTopicInGroup(cluster.name(), partition.topic(), group)) {
-      return ServiceResult.rejected(ErrorCode.FORBIDDEN, "not authorized to access the topic");
+      throw new ServiceException(ErrorCode.FORBIDDEN, "not authorized to access the topic");
     }
     int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
     if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
-      return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "the offset metadata is too large");
+      throw new ServiceException(ErrorCode.INVALID_REQUEST, "the offset metadata is too large");
     }
-    return ConsumerLookup.topic(cluster, partition.topic())
-        .then(
-            topic ->
-                ConsumerLookup.validatePartition(topic, partition.partition())
-                    .<ServiceResult<Topic>>map(ServiceResult::rejected)
-                    .orElseGet(() -> ServiceResult.ok(topic)));
+    Topic topic = ConsumerLookup.topic(cluster, partition.topic());
+    return ServiceResult.errorOf(
+            () -> ConsumerLookup.validatePartition(topic, partition.partition()))
+        .<ServiceResult<Topic>>map(ServiceResult::rejected)
+        .orElseGet(() -> ServiceResult.ok(topic))
+        .orThrow();
   }
 
   /**
    * Returns a group's committed offsets in the topics that the principal may describe. The map is
    * empty if the group does not exist.
    */
-  public ServiceResult<SortedMap<NamedTopicPartition, CommittedOffset>> fetch(
+  public SortedMap<NamedTopicPartition, CommittedOffset> fetch(
       ServingCluster cluster, String group) {
-    Optional<ServiceError> forbidden = describeResolver.authorization().checkGroup(cluster, group);
-    if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
-    }
+    describeResolver.authorization().checkGroup(cluster, group);
     return LeaderRetry.call(
         cluster,
         () -> {
           Optional<GroupView> groups = coordinators.runtimeFor(cluster, group).groups();
-          return groups.isEmpty()
-              ? ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group))
-              : visibleOffsets(cluster, groups.get().group(group).orElse(Group.empty(group)));
+          if (groups.isEmpty()) {
+            throw CoordinatorErrors.noCoordinator(cluster, group).exception();
+          }
+          return visibleOffsets(cluster, groups.get().group(group).orElse(Group.empty(group)));
         });
   }
 
@@ -378,7 +374,7 @@ public final class GroupOffsets {
     return describeResolver.authorization().allowsTopicInGroup(cluster.name(), topic, group);
   }
 
-  private ServiceResult<SortedMap<NamedTopicPartition, CommittedOffset>> visibleOffsets(
+  private SortedMap<NamedTopicPartition, CommittedOffset> visibleOffsets(
       ServingCluster cluster, Group group) {
     SortedMap<NamedTopicPartition, CommittedOffset> offsets = new TreeMap<>();
     LogBounds bounds = LeaderOffsets.now(cluster);
@@ -390,12 +386,12 @@ public final class GroupOffsets {
           String detail =
               "partition %d of topic %s has no leader"
                   .formatted(partition.partition(), partition.topic());
-          return ServiceResult.rejected(ServiceError.of(ErrorCode.NOT_READY, detail).retrySoon());
+          throw ServiceError.of(ErrorCode.NOT_READY, detail).retrySoon().exception();
         }
         offsets.put(partition, offset.get());
       }
     }
-    return ServiceResult.ok(offsets);
+    return offsets;
   }
 
   /**
@@ -427,18 +423,23 @@ public final class GroupOffsets {
    *
    * @return the error for each partition, in request order; empty on success
    */
-  public ServiceResult<KafkaGroupReply<List<Optional<ErrorCode>>>> deleteOffsets(
+  public KafkaGroupReply<List<Optional<ErrorCode>>> deleteOffsets(
       ServingCluster cluster, String group, List<NamedTopicPartition> partitions) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_DELETE, group).in(cluster.name());
-    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, group);
+    Optional<ServiceError> forbidden =
+        ServiceResult.errorOf(() -> resolver.authorization().checkGroup(cluster, group));
     if (forbidden.isPresent()) {
-      return audit.end(ServiceResult.rejected(forbidden.get()));
+      return audit.call(
+          () -> {
+            throw forbidden.get().exception();
+          });
     }
     Map<NamedTopicPartition, ErrorCode> errors = new HashMap<>();
     SortedMap<TopicPartition, String> topicNames = new TreeMap<>();
     Map<TopicPartition, NamedTopicPartition> requestedById = new HashMap<>();
     for (NamedTopicPartition partition : partitions) {
-      switch (validateCommit(cluster, group, new KafkaCommit(partition, 0, -1, ""))) {
+      switch (ServiceResult.of(
+          () -> validateCommit(cluster, group, new KafkaCommit(partition, 0, -1, "")))) {
         case ServiceResult.Ok<Topic>(Topic topic) -> {
           TopicPartition id = new TopicPartition(topic.id(), partition.partition());
           topicNames.put(id, topic.name());
@@ -449,9 +450,15 @@ public final class GroupOffsets {
       }
     }
     ServiceResult<KafkaGroupReply<List<TopicPartition>>> result =
-        coordinators
-            .runtimeFor(cluster, group)
-            .decide(context -> context.classic().deleteOffsets(group, topicNames, context.nowMs()))
+        ServiceResult.of(
+                () ->
+                    coordinators
+                        .runtimeFor(cluster, group)
+                        .decide(
+                            context ->
+                                context
+                                    .classic()
+                                    .deleteOffsets(group, topicNames, context.nowMs())))
             .map(granted -> granted.value());
     Map<TopicPartition, String> deleted = new TreeMap<>(topicNames);
     if (result
@@ -464,8 +471,8 @@ public final class GroupOffsets {
     if (deleted.isEmpty()) {
       audit.cancel(); // the response has an error for each partition, which the listener logs
     }
-    return endAudit(audit, result)
-        .map(reply -> deletionErrors(reply, partitions, requestedById, errors));
+    KafkaGroupReply<List<TopicPartition>> reply = endAudit(audit, result);
+    return deletionErrors(reply, partitions, requestedById, errors);
   }
 
   /**

@@ -7,7 +7,6 @@ import com.google.re2j.PatternSyntaxException;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import java.util.List;
@@ -52,39 +51,37 @@ public final class TopicPatterns {
   /**
    * Returns the names of the topics that currently match, or an error if the pattern is invalid.
    */
-  ServiceResult<List<String>> matchingTopics(ServingCluster cluster, String pattern) {
+  List<String> matchingTopics(ServingCluster cluster, String pattern) {
     ClusterView view = cluster.view();
     PatternKey key = new PatternKey(cluster.id(), view.appliedIndex(), pattern);
     List<String> cached = cache.getIfPresent(key);
     if (cached != null) {
-      return ServiceResult.ok(cached);
+      return cached;
     }
-    return compile(pattern)
-        .then(
-            compiled -> {
-              List<String> names =
-                  view.topics().stream()
-                      .filter(topic -> !topic.internal())
-                      .map(Topic::name)
-                      .filter(compiled::matches)
-                      .toList();
-              cache.put(key, names);
-              return ServiceResult.ok(names);
-            });
+    Pattern compiled = compile(pattern);
+    List<String> names =
+        view.topics().stream()
+            .filter(topic -> !topic.internal())
+            .map(Topic::name)
+            .filter(compiled::matches)
+            .toList();
+    cache.put(key, names);
+    return names;
   }
 
   /**
    * Returns a test for entire names of any kind, or an error if the pattern is invalid or too
    * expensive.
    */
-  public static ServiceResult<Predicate<String>> matcher(String pattern) {
-    return compile(pattern).map(compiled -> compiled::matches);
+  public static Predicate<String> matcher(String pattern) {
+    Pattern compiled = compile(pattern);
+    return compiled::matches;
   }
 
   /**
    * Compiles a pattern. Returns an error if it is malformed or would use too much time or memory.
    */
-  static ServiceResult<Pattern> compile(String pattern) {
+  static Pattern compile(String pattern) {
     if (pattern.length() > MAX_EXPANDED_LENGTH || expandedLength(pattern) > MAX_EXPANDED_LENGTH) {
       return invalidPattern(
           "the pattern exceeds %d characters when its repetitions are expanded"
@@ -97,7 +94,7 @@ public final class TopicPatterns {
               + " escapes");
     }
     try {
-      return ServiceResult.ok(Pattern.compile(pattern));
+      return Pattern.compile(pattern);
     } catch (PatternSyntaxException e) {
       return invalidPattern("the pattern is not valid RE2 syntax: " + e.getDescription());
     }
@@ -126,7 +123,7 @@ public final class TopicPatterns {
     return size * factor;
   }
 
-  private static ServiceResult<Pattern> invalidPattern(String detail) {
-    return ServiceResult.rejected(ServiceError.invalid(FIELD, detail));
+  private static Pattern invalidPattern(String detail) {
+    throw ServiceError.invalid(FIELD, detail).exception();
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.CommitResult.Committed;
@@ -78,7 +79,7 @@ public final class CommitOffsets {
   }
 
   /** Commits or resets offsets. Blocks until they are durable on a majority of replicas. */
-  public ServiceResult<CommitResult> commit(CommitRequest request) {
+  public CommitResult commit(CommitRequest request) {
     long startNanos = System.nanoTime();
     try {
       return execute(request);
@@ -87,16 +88,18 @@ public final class CommitOffsets {
     }
   }
 
-  private ServiceResult<CommitResult> execute(CommitRequest request) {
+  private CommitResult execute(CommitRequest request) {
     return switch (request) {
-      case CommitRequest.ByConsumer commit -> plan(commit).then(CommitOffsets::execute);
-      case CommitRequest.PartOfResponse part -> planPart(part).then(CommitOffsets::execute);
+      case CommitRequest.ByConsumer commit -> execute(plan(commit));
+      case CommitRequest.PartOfResponse part -> execute(planPart(part));
       case CommitRequest.Reset reset -> resetOffsets.reset(reset);
     };
   }
 
-  private static ServiceResult<CommitResult> execute(PlannedCommit plan) {
-    return plan.runtime().decide(plan.operation()).map(granted -> plan.result(granted.value()));
+  private static CommitResult execute(PlannedCommit plan) {
+    CoordinatorRuntime.GrantedValue<GroupReply.Committed> granted =
+        plan.runtime().decide(plan.operation());
+    return plan.result(granted.value());
   }
 
   /**
@@ -125,45 +128,40 @@ public final class CommitOffsets {
    * Validates a consumer's commit without executing it, so that it can also run as part of a
    * transaction.
    */
-  public ServiceResult<PlannedCommit> plan(CommitRequest.ByConsumer request) {
-    return consumerLookup
-        .find(request.consumerId())
-        .then(
-            consumerRef ->
-                switch (request) {
-                  case CommitRequest.Position _ -> planPosition(consumerRef);
-                  case CommitRequest.UpToCursor(_, String cursor) ->
-                      decode(cursor).then(decoded -> planCursor(consumerRef, decoded));
-                  case CommitRequest.Offsets(_, List<PartitionOffset> offsets) ->
-                      planOffsets(consumerRef, offsets);
-                });
+  public PlannedCommit plan(CommitRequest.ByConsumer request) {
+    ConsumerRef consumerRef = consumerLookup.find(request.consumerId());
+    return switch (request) {
+      case CommitRequest.Position _ -> planPosition(consumerRef);
+      case CommitRequest.UpToCursor(_, String cursor) -> {
+        Cursor decoded = decode(cursor);
+        yield planCursor(consumerRef, decoded);
+      }
+      case CommitRequest.Offsets(_, List<PartitionOffset> offsets) ->
+          planOffsets(consumerRef, offsets);
+    };
   }
 
-  private ServiceResult<PlannedCommit> planPosition(ConsumerRef consumerRef) {
+  private PlannedCommit planPosition(ConsumerRef consumerRef) {
     var commit =
         new GroupRequest.CommitPosition(consumerRef.consumer().group(), consumerRef.memberId());
-    return ServiceResult.ok(
-        new PlannedCommit(
-            consumerRef,
-            runtimeFor(consumerRef),
-            0,
-            context ->
-                context.http().commit(commit, context.topics(), context.bounds(), context.nowMs()),
-            Optional.empty()));
+    return new PlannedCommit(
+        consumerRef,
+        runtimeFor(consumerRef),
+        0,
+        context ->
+            context.http().commit(commit, context.topics(), context.bounds(), context.nowMs()),
+        Optional.empty());
   }
 
-  private ServiceResult<PlannedCommit> planPart(CommitRequest.PartOfResponse request) {
-    return consumerLookup
-        .find(request.consumerId())
-        .then(
-            consumerRef ->
-                decode(request.cursor())
-                    .then(
-                        cursor ->
-                            resolveFor(consumerRef, request.offsets())
-                                .mapError(CommitOffsets::missingAsNotAssigned)
-                                .then(targets -> narrow(cursor, targets)))
-                    .then(cursor -> planCursor(consumerRef, cursor)));
+  private PlannedCommit planPart(CommitRequest.PartOfResponse request) {
+    ConsumerRef consumerRef = consumerLookup.find(request.consumerId());
+    Cursor cursorTmp0 = decode(request.cursor());
+    SortedMap<TopicPartition, OffsetToCommit> targets =
+        ServiceResult.of(() -> resolveFor(consumerRef, request.offsets()))
+            .mapError(CommitOffsets::missingAsNotAssigned)
+            .orThrow();
+    Cursor cursor = narrow(cursorTmp0, targets);
+    return planCursor(consumerRef, cursor);
   }
 
   /** The topic of a response may since have been deleted, or recreated with fewer partitions. */
@@ -174,19 +172,19 @@ public final class CommitOffsets {
         : error;
   }
 
-  private static ServiceResult<Cursor> decode(String text) {
+  private static Cursor decode(String text) {
     return Cursor.decode(text)
         .map(ServiceResult::ok)
         .orElseGet(
             () ->
                 ServiceResult.rejected(
                     ServiceError.invalid(
-                        "cursor", "invalid cursor: use one from an earlier response")));
+                        "cursor", "invalid cursor: use one from an earlier response")))
+        .orThrow();
   }
 
   /** Returns a cursor with only these offsets, and with the epochs in which they were delivered. */
-  private static ServiceResult<Cursor> narrow(
-      Cursor cursor, SortedMap<TopicPartition, OffsetToCommit> targets) {
+  private static Cursor narrow(Cursor cursor, SortedMap<TopicPartition, OffsetToCommit> targets) {
     SortedMap<TopicPartition, Cursor.CursorPosition> positions = new TreeMap<>();
     for (var target : targets.entrySet()) {
       Cursor.CursorPosition end = cursor.positions().get(target.getKey());
@@ -194,57 +192,50 @@ public final class CommitOffsets {
       String name =
           "partition %d of topic %s".formatted(target.getKey().partition(), offset.topic());
       if (end == null) {
-        return ServiceResult.rejected(
+        throw new ServiceException(
             ErrorCode.NOT_ASSIGNED,
             "the cursor lacks " + name + ": it was not assigned, or the topic was recreated");
       }
       if (offset.offset() > end.nextOffset() || !offset.metadata().isEmpty()) {
-        return ServiceResult.rejected(
-            ServiceError.invalid(
+        throw ServiceError.invalid(
                 "offsets",
                 "with a cursor, the offset of %s must be at most %d, and have no metadata"
-                    .formatted(name, end.nextOffset())));
+                    .formatted(name, end.nextOffset()))
+            .exception();
       }
       positions.put(target.getKey(), end.withOffset(offset.offset()));
     }
-    return ServiceResult.ok(cursor.withPositions(positions).withInput(CursorInput.NONE));
+    return cursor.withPositions(positions).withInput(CursorInput.NONE);
   }
 
-  private ServiceResult<PlannedCommit> planCursor(ConsumerRef consumerRef, Cursor cursor) {
+  private PlannedCommit planCursor(ConsumerRef consumerRef, Cursor cursor) {
     var commit =
         new GroupRequest.CommitCursor(
             consumerRef.consumer().group(), consumerRef.memberId(), cursor);
-    return ServiceResult.ok(
-        new PlannedCommit(
-            consumerRef,
-            runtimeFor(consumerRef),
-            cursor.positions().size(),
-            context ->
-                context.http().commit(commit, context.topics(), context.bounds(), context.nowMs()),
-            Optional.of(commit)));
+    return new PlannedCommit(
+        consumerRef,
+        runtimeFor(consumerRef),
+        cursor.positions().size(),
+        context ->
+            context.http().commit(commit, context.topics(), context.bounds(), context.nowMs()),
+        Optional.of(commit));
   }
 
-  private ServiceResult<PlannedCommit> planOffsets(
-      ConsumerRef consumerRef, List<PartitionOffset> offsets) {
-    return resolveFor(consumerRef, offsets)
-        .then(
-            targets -> {
-              LogBounds bounds =
-                  LeaderOffsets.awaitConfirmed(consumerRef.cluster(), targets.keySet());
-              var commit =
-                  new GroupRequest.CommitOffsets(
-                      consumerRef.consumer().group(), consumerRef.memberId(), targets);
-              return ServiceResult.ok(
-                  new PlannedCommit(
-                      consumerRef,
-                      runtimeFor(consumerRef),
-                      targets.size(),
-                      context -> context.http().commit(commit, bounds, context.nowMs()),
-                      Optional.empty()));
-            });
+  private PlannedCommit planOffsets(ConsumerRef consumerRef, List<PartitionOffset> offsets) {
+    SortedMap<TopicPartition, OffsetToCommit> targets = resolveFor(consumerRef, offsets);
+    LogBounds bounds = LeaderOffsets.awaitConfirmed(consumerRef.cluster(), targets.keySet());
+    var commit =
+        new GroupRequest.CommitOffsets(
+            consumerRef.consumer().group(), consumerRef.memberId(), targets);
+    return new PlannedCommit(
+        consumerRef,
+        runtimeFor(consumerRef),
+        targets.size(),
+        context -> context.http().commit(commit, bounds, context.nowMs()),
+        Optional.empty());
   }
 
-  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveFor(
+  private SortedMap<TopicPartition, OffsetToCommit> resolveFor(
       ConsumerRef consumerRef, List<PartitionOffset> offsets) {
     return LeaderRetry.call(
         consumerRef.cluster(),
@@ -261,15 +252,15 @@ public final class CommitOffsets {
    * Resolves a topic name. If the name is absent, the consumer must subscribe to exactly one topic,
    * which is returned.
    */
-  static ServiceResult<Topic> resolveTopic(
+  static Topic resolveTopic(
       ConsumerRef consumerRef, CoordinatorRuntime runtime, Optional<String> name) {
     if (name.isPresent()) {
       return consumerRef.topic(name.get());
     }
     Optional<GroupView> groups = runtime.groups();
     if (groups.isEmpty()) {
-      return ServiceResult.rejected(
-          CoordinatorErrors.noCoordinator(consumerRef.cluster(), consumerRef.consumer().group()));
+      throw CoordinatorErrors.noCoordinator(consumerRef.cluster(), consumerRef.consumer().group())
+          .exception();
     }
     List<String> subscribed =
         groups
@@ -278,29 +269,29 @@ public final class CommitOffsets {
             .flatMap(group -> group.member(consumerRef.memberId()))
             .map(member -> member.subscription().topics())
             .orElse(List.of());
-    return subscribed.size() == 1
-        ? consumerRef.topic(subscribed.getFirst())
-        : ServiceResult.rejected(
-            ServiceError.invalid(
-                "topic", "topic is required unless the consumer subscribes to exactly one topic"));
+    if (subscribed.size() != 1) {
+      throw ServiceError.invalid(
+              "topic", "topic is required unless the consumer subscribes to exactly one topic")
+          .exception();
+    }
+    return consumerRef.topic(subscribed.getFirst());
   }
 
   /**
    * Validates the offsets and returns them by partition. The first invalid offset fails the entire
    * request, and the error carries its index.
    */
-  static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveTargets(
-      List<PartitionOffset> offsets,
-      Function<Optional<String>, ServiceResult<Topic>> topicResolver) {
+  static SortedMap<TopicPartition, OffsetToCommit> resolveTargets(
+      List<PartitionOffset> offsets, Function<Optional<String>, Topic> topicResolver) {
     SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     for (int i = 0; i < offsets.size(); i++) {
       PartitionOffset offset = offsets.get(i);
-      switch (topicResolver.apply(offset.topic())) {
+      switch (ServiceResult.of(() -> topicResolver.apply(offset.topic()))) {
         case ServiceResult.Rejected<Topic>(ServiceError error) -> {
-          return ServiceResult.rejected(error.atIndex(i));
+          throw error.atIndex(i).exception();
         }
         case ServiceResult.Ok<Topic>(Topic topic) -> {
-          Optional<ServiceError> error = validate(topic, offset);
+          Optional<ServiceError> error = ServiceResult.errorOf(() -> validate(topic, offset));
           String metadata = offset.metadata().orElse("");
           TopicPartition partition = new TopicPartition(topic.id(), offset.partition());
           OffsetToCommit target = new OffsetToCommit(topic.name(), offset.offset(), metadata);
@@ -312,26 +303,27 @@ public final class CommitOffsets {
                         "partition " + offset.partition() + " is listed more than once"));
           }
           if (error.isPresent()) {
-            return ServiceResult.rejected(error.get().atIndex(i));
+            throw error.get().atIndex(i).exception();
           }
         }
       }
     }
-    return ServiceResult.ok(targets);
+    return targets;
   }
 
-  private static Optional<ServiceError> validate(Topic topic, PartitionOffset offset) {
+  private static void validate(Topic topic, PartitionOffset offset) {
     if (offset.offset() < 0) {
-      return Optional.of(ServiceError.invalid("offset", "offset must not be negative"));
+      throw ServiceError.invalid("offset", "offset must not be negative").exception();
     }
     int metadataBytes =
         offset.metadata().map(m -> m.getBytes(StandardCharsets.UTF_8).length).orElse(0);
-    return metadataBytes > PartitionOffset.MAX_METADATA_BYTES
-        ? Optional.of(
-            ServiceError.invalid(
-                "metadata",
-                "metadata must be at most " + PartitionOffset.MAX_METADATA_BYTES + " bytes"))
-        : ConsumerLookup.validatePartition(topic, offset.partition());
+    if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
+      throw ServiceError.invalid(
+              "metadata",
+              "metadata must be at most " + PartitionOffset.MAX_METADATA_BYTES + " bytes")
+          .exception();
+    }
+    ConsumerLookup.validatePartition(topic, offset.partition());
   }
 
   static List<Committed> committedOffsets(GroupReply.Committed reply) {

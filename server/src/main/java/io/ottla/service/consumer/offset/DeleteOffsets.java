@@ -2,12 +2,11 @@ package io.ottla.service.consumer.offset;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
+import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
@@ -36,43 +35,38 @@ public final class DeleteOffsets {
    * Deletes the offsets, if there are any. Fails with {@code GROUP_ACTIVE} if an active member
    * subscribes to the topic.
    */
-  public ServiceResult<Done> delete(Optional<String> cluster, String group, String topic) {
+  public void delete(Optional<String> cluster, String group, String topic) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_DELETE, group).in(cluster);
-    return audit.end(
-        resolver
-            .topicForGroup(cluster, topic, Optional.of(group))
-            .then(found -> delete(found.cluster(), group, found.topic(), audit)));
+    audit.run(
+        () -> {
+          TopicResolver.TopicRef found = resolver.topicForGroup(cluster, topic, Optional.of(group));
+          delete(found.cluster(), group, found.topic(), audit);
+        });
   }
 
-  private ServiceResult<Done> delete(
-      ServingCluster cluster, String group, Topic topic, AuditedOperation audit) {
+  private void delete(ServingCluster cluster, String group, Topic topic, AuditedOperation audit) {
     audit.in(cluster.name());
-    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, group);
-    if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
-    }
+    resolver.authorization().checkGroup(cluster, group);
     SortedMap<TopicPartition, String> partitions = new TreeMap<>();
     for (int i = 0; i < topic.partitions(); i++) {
       partitions.put(new TopicPartition(topic.id(), i), topic.name());
     }
     OffsetAudit.addPartitions(audit, partitions);
-    return coordinators
-        .runtimeFor(cluster, group)
-        .decide(context -> context.classic().deleteOffsets(group, partitions, context.nowMs()))
-        .then(
-            granted ->
-                switch (granted.value()) {
-                  case KafkaGroupReply.Ready(List<TopicPartition> retained)
-                      when retained.isEmpty() ->
-                      ServiceResult.ok(Done.DONE);
-                  case KafkaGroupReply.Rejected(KafkaGroupError error)
-                      when error == KafkaGroupError.UNKNOWN_GROUP ->
-                      ServiceResult.rejected(DescribeOffsets.groupNotFound(cluster, group));
-                  default ->
-                      ServiceResult.rejected(
-                          ErrorCode.GROUP_ACTIVE,
-                          "an active member of group %s subscribes to topic %s; stop it first"
-                              .formatted(group, topic.name()));
-                });
+    CoordinatorRuntime.GrantedValue<KafkaGroupReply<List<TopicPartition>>> granted =
+        coordinators
+            .runtimeFor(cluster, group)
+            .decide(context -> context.classic().deleteOffsets(group, partitions, context.nowMs()));
+    switch (granted.value()) {
+      case KafkaGroupReply.Ready(List<TopicPartition> retained) when retained.isEmpty() -> {}
+
+      case KafkaGroupReply.Rejected(KafkaGroupError error)
+          when error == KafkaGroupError.UNKNOWN_GROUP ->
+          throw DescribeOffsets.groupNotFound(cluster, group).exception();
+      default ->
+          throw new ServiceException(
+              ErrorCode.GROUP_ACTIVE,
+              "an active member of group %s subscribes to topic %s; stop it first"
+                  .formatted(group, topic.name()));
+    }
   }
 }

@@ -51,24 +51,25 @@ public final class DescribeOffsets {
    * Returns the progress in each partition of a consumer or group. For a consumer with no assigned
    * partitions, returns the partitions of its group.
    */
-  public ServiceResult<OffsetsResult> describe(OffsetsRequest request) {
+  public OffsetsResult describe(OffsetsRequest request) {
     return switch (request) {
-      case OffsetsRequest.OfConsumer(long consumerId) ->
-          consumerLookup.find(consumerId).then(this::describe);
-      case OffsetsRequest.OfGroup(Optional<String> cluster, String group, Optional<String> topic) ->
-          topic.isPresent()
-              ? resolver
-                  .topicForGroup(cluster, topic.get(), Optional.of(group))
-                  .then(
-                      topicRef ->
-                          describe(topicRef.cluster(), group, Optional.of(topicRef.topic())))
-              : resolver
-                  .cluster(cluster)
-                  .then(servingCluster -> describe(servingCluster, group, Optional.empty()));
+      case OffsetsRequest.OfConsumer(long consumerId) -> describe(consumerLookup.find(consumerId));
+      case OffsetsRequest.OfGroup(
+              Optional<String> cluster,
+              String group,
+              Optional<String> topic) -> {
+        if (topic.isPresent()) {
+          TopicResolver.TopicRef topicRef =
+              resolver.topicForGroup(cluster, topic.get(), Optional.of(group));
+          yield describe(topicRef.cluster(), group, Optional.of(topicRef.topic()));
+        }
+        ServingCluster servingCluster = resolver.cluster(cluster);
+        yield describe(servingCluster, group, Optional.empty());
+      }
     };
   }
 
-  private ServiceResult<OffsetsResult> describe(ConsumerRef consumerRef) {
+  private OffsetsResult describe(ConsumerRef consumerRef) {
     return progress(
         consumerRef.cluster(),
         consumerRef.consumer().group(),
@@ -82,8 +83,7 @@ public final class DescribeOffsets {
         });
   }
 
-  private ServiceResult<OffsetsResult> describe(
-      ServingCluster cluster, String name, Optional<Topic> topic) {
+  private OffsetsResult describe(ServingCluster cluster, String name, Optional<Topic> topic) {
     return progress(
         cluster,
         name,
@@ -131,35 +131,40 @@ public final class DescribeOffsets {
     return partitions;
   }
 
-  private ServiceResult<OffsetsResult> progress(
+  private OffsetsResult progress(
       ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> partitionSelector) {
-    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, name);
-    return forbidden.isPresent()
-        ? ServiceResult.rejected(forbidden.get())
-        : LeaderRetry.call(
-            cluster,
-            () ->
-                readPositions(
-                        coordinators.runtimeFor(cluster, name), cluster, name, partitionSelector)
-                    .then(positions -> progress(cluster, positions, resolver.authorization())));
+    Optional<ServiceError> forbidden =
+        ServiceResult.errorOf(() -> resolver.authorization().checkGroup(cluster, name));
+    if (forbidden.isPresent()) {
+      throw forbidden.get().exception();
+    }
+    return LeaderRetry.call(
+        cluster,
+        () -> {
+          GroupPositions positions =
+              readPositions(
+                  coordinators.runtimeFor(cluster, name), cluster, name, partitionSelector);
+          return progress(cluster, positions, resolver.authorization());
+        });
   }
 
   /**
    * Reads a group and its positions in the selected partitions. Fails if the group does not exist
    * or its coordinator has no leader.
    */
-  public static ServiceResult<GroupPositions> readPositions(
+  public static GroupPositions readPositions(
       CoordinatorRuntime runtime,
       ServingCluster cluster,
       String name,
       Function<Group, Set<TopicPartition>> partitionSelector) {
     Optional<GroupPositions> positions = runtime.readPositions(name, partitionSelector);
     if (positions.isEmpty()) {
-      return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, name));
+      throw CoordinatorErrors.noCoordinator(cluster, name).exception();
     }
-    return positions.get().group().isEmpty()
-        ? ServiceResult.rejected(groupNotFound(cluster, name))
-        : ServiceResult.ok(positions.get());
+    if (positions.get().group().isEmpty()) {
+      throw groupNotFound(cluster, name).exception();
+    }
+    return positions.get();
   }
 
   public static ServiceError groupNotFound(ServingCluster cluster, String name) {
@@ -172,7 +177,7 @@ public final class DescribeOffsets {
    * Computes the progress in each partition, omitting topics that were deleted or that the
    * principal may not access in this group. Fails if a partition is unavailable.
    */
-  public static ServiceResult<OffsetsResult> progress(
+  public static OffsetsResult progress(
       ServingCluster cluster, GroupPositions positions, AuthorizationContext authorization) {
     LeaderOffsets bounds = LeaderOffsets.now(cluster);
     List<PartitionProgress> progress = new ArrayList<>();
@@ -188,7 +193,7 @@ public final class DescribeOffsets {
           reader(bounds, partition)
               .flatMap(reader -> reader.offsets(partition.topicId(), partition.partition()));
       if (offsets.isEmpty()) {
-        return ServiceResult.rejected(CoordinatorErrors.unreadable(cluster, partition));
+        throw CoordinatorErrors.unreadable(cluster, partition).exception();
       }
       Optional<CommittedOffset> committed = positions.group().offset(partition);
       OptionalLong offset =
@@ -201,7 +206,7 @@ public final class DescribeOffsets {
     progress.sort(
         Comparator.comparing(PartitionProgress::topic)
             .thenComparingInt(PartitionProgress::partition));
-    return ServiceResult.ok(new OffsetsResult(positions.group().name(), progress));
+    return new OffsetsResult(positions.group().name(), progress);
   }
 
   private static PartitionProgress progress(

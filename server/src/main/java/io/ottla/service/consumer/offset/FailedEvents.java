@@ -4,9 +4,8 @@ import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -17,6 +16,7 @@ import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.FailureReports;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.LogBounds;
@@ -42,10 +42,11 @@ public final class FailedEvents {
 
   /** The position of an event. Immutable. */
   public record EventPosition(String topic, int partition, long offset) {
-    private ServiceResult<TopicPartition> partitionIn(Topic resolved) {
-      return ConsumerLookup.validatePartition(resolved, partition)
+    private TopicPartition partitionIn(Topic resolved) {
+      return ServiceResult.errorOf(() -> ConsumerLookup.validatePartition(resolved, partition))
           .<ServiceResult<TopicPartition>>map(ServiceResult::rejected)
-          .orElseGet(() -> ServiceResult.ok(new TopicPartition(resolved.id(), partition)));
+          .orElseGet(() -> ServiceResult.ok(new TopicPartition(resolved.id(), partition)))
+          .orThrow();
     }
   }
 
@@ -65,135 +66,113 @@ public final class FailedEvents {
    * @param cursor that of the response which delivered the event. If present, the partition is
    *     first committed up to the event, so that no filtered or removed offsets remain before it
    */
-  public ServiceResult<Done> report(
-      long consumerId, EventPosition event, String error, Optional<String> cursor) {
-    return new ConsumerLookup(resolver)
-        .find(consumerId)
-        .then(
-            consumer ->
-                consumer
-                    .topic(event.topic)
-                    .then(event::partitionIn)
-                    .then(partition -> requireEvent(consumer.cluster(), partition, event.offset))
-                    .then(partition -> commitUpTo(consumerId, event, cursor).map(_ -> partition))
-                    .then(partition -> record(consumer, partition, event.offset, error)));
+  public void report(long consumerId, EventPosition event, String error, Optional<String> cursor) {
+    ConsumerRef consumer = new ConsumerLookup(resolver).find(consumerId);
+    TopicPartition partitionTmp1 = event.partitionIn(consumer.topic(event.topic));
+    TopicPartition partitionTmp0 = requireEvent(consumer.cluster(), partitionTmp1, event.offset);
+    commitUpTo(consumerId, event, cursor);
+    TopicPartition partition = partitionTmp0;
+    record(consumer, partition, event.offset, error);
   }
 
-  private static ServiceResult<TopicPartition> requireEvent(
+  private static TopicPartition requireEvent(
       ServingCluster cluster, TopicPartition partition, long offset) {
     String name = CoordinatorErrors.describePartition(partition, cluster.view());
     Optional<LogBounds.Bounds> bounds =
         LeaderOffsets.awaitConfirmed(cluster, Set.of(partition)).of(partition);
     if (bounds.isEmpty()) {
-      return ServiceResult.rejected(CoordinatorErrors.noLeader(name));
+      throw CoordinatorErrors.noLeader(name).exception();
     }
     if (offset < bounds.get().startOffset()) {
       return notBlocked("offset %s of %s was deleted".formatted(offset, name));
     }
-    return offset < bounds.get().endOffset()
-        ? ServiceResult.ok(partition)
-        : ServiceResult.rejected(
-            ErrorCode.OFFSET_BEYOND_END, "%s has no event at offset %s".formatted(name, offset));
+    if (offset >= bounds.get().endOffset()) {
+      throw new ServiceException(
+          ErrorCode.OFFSET_BEYOND_END, "%s has no event at offset %s".formatted(name, offset));
+    }
+    return partition;
   }
 
-  private ServiceResult<Done> commitUpTo(
-      long consumerId, EventPosition event, Optional<String> cursor) {
+  private void commitUpTo(long consumerId, EventPosition event, Optional<String> cursor) {
     if (cursor.isEmpty()) {
-      return ServiceResult.ok(Done.DONE);
+
+      return;
     }
     var offset =
         new PartitionOffset(
             Optional.of(event.topic), event.partition, event.offset, Optional.empty());
-    return commits
-        .commit(new CommitRequest.PartOfResponse(consumerId, cursor.get(), List.of(offset)))
-        .map(_ -> Done.DONE);
+    commits.commit(new CommitRequest.PartOfResponse(consumerId, cursor.get(), List.of(offset)));
   }
 
-  private ServiceResult<Done> record(
-      ConsumerRef consumer, TopicPartition partition, long offset, String error) {
+  private void record(ConsumerRef consumer, TopicPartition partition, long offset, String error) {
     ServingCluster cluster = consumer.cluster();
     String name = CoordinatorErrors.describePartition(partition, cluster.view());
-    return readGroup(cluster, consumer.consumer().group())
-        .then(
-            group -> {
-              if (group
-                  .member(consumer.memberId())
-                  .filter(member -> member.owned().containsKey(partition))
-                  .isEmpty()) {
-                return ServiceResult.rejected(
-                    ErrorCode.NOT_ASSIGNED, name + " is not assigned to this consumer");
-              }
-              LogBounds bounds = LeaderOffsets.now(cluster);
-              if (group
-                  .offset(partition)
-                  .filter(committed -> bounds.validatedOffset(partition, committed) > offset)
-                  .isPresent()) {
-                return notBlocked("the group is past offset %s of %s".formatted(offset, name));
-              }
-              coordinators
-                  .runtimeFor(cluster, group.name())
-                  .failures()
-                  .add(group, partition, offset, error);
-              return ServiceResult.ok(Done.DONE);
-            });
+    Group group = readGroup(cluster, consumer.consumer().group());
+    if (group
+        .member(consumer.memberId())
+        .filter(member -> member.owned().containsKey(partition))
+        .isEmpty()) {
+      throw new ServiceException(
+          ErrorCode.NOT_ASSIGNED, name + " is not assigned to this consumer");
+    }
+    LogBounds bounds = LeaderOffsets.now(cluster);
+    if (group
+        .offset(partition)
+        .filter(committed -> bounds.validatedOffset(partition, committed) > offset)
+        .isPresent()) {
+      notBlocked("the group is past offset %s of %s".formatted(offset, name));
+      return;
+    }
+    coordinators.runtimeFor(cluster, group.name()).failures().add(group, partition, offset, error);
   }
 
   /**
    * Commits past a reported event, even if the group has active members. Fails with {@code
    * NOT_BLOCKED} unless the event is reported and is at the offset from which the group continues.
    */
-  public ServiceResult<CommitResult> skip(
-      Optional<String> cluster, String group, EventPosition event) {
+  public CommitResult skip(Optional<String> cluster, String group, EventPosition event) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_RESET, group).in(cluster);
     audit.with("skipped", "%s-%s=%s".formatted(event.topic, event.partition, event.offset));
-    return audit.end(
-        resolver
-            .topicForGroup(cluster, event.topic, Optional.of(group))
-            .then(
-                found -> {
-                  audit.in(found.cluster().name());
-                  return event
-                      .partitionIn(found.topic())
-                      .then(partition -> skip(found.cluster(), group, partition, event));
-                }));
+    return audit.call(
+        () -> {
+          TopicResolver.TopicRef found =
+              resolver.topicForGroup(cluster, event.topic, Optional.of(group));
+          audit.in(found.cluster().name());
+          TopicPartition partition = event.partitionIn(found.topic());
+          return skip(found.cluster(), group, partition, event);
+        });
   }
 
-  private ServiceResult<CommitResult> skip(
+  private CommitResult skip(
       ServingCluster cluster, String name, TopicPartition partition, EventPosition event) {
-    Optional<ServiceError> forbidden = resolver.authorization().checkGroup(cluster, name);
-    if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
-    }
+    resolver.authorization().checkGroup(cluster, name);
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
-    return readGroup(cluster, name)
-        .then(
-            group -> {
-              if (runtime
-                  .failures()
-                  .find(group, partition)
-                  .filter(failure -> failure.offset() == event.offset)
-                  .isEmpty()) {
-                return notBlocked(
-                    "the group has no reported failure of this event; it may be past it already");
-              }
-              LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, Set.of(partition));
-              var next = new OffsetToCommit(event.topic, event.offset + 1, "");
-              var skip = new GroupRequest.Skip(name, partition, next);
-              return runtime
-                  .decide(context -> context.http().skip(skip, bounds, context.nowMs()))
-                  .map(granted -> CommitOffsets.committedOffsets(granted.value()))
-                  .map(committed -> new CommitResult(OptionalLong.empty(), name, committed));
-            });
+    Group group = readGroup(cluster, name);
+    if (runtime
+        .failures()
+        .find(group, partition)
+        .filter(failure -> failure.offset() == event.offset)
+        .isEmpty()) {
+      return notBlocked(
+          "the group has no reported failure of this event; it may be past it already");
+    }
+    LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, Set.of(partition));
+    var next = new OffsetToCommit(event.topic, event.offset + 1, "");
+    var skip = new GroupRequest.Skip(name, partition, next);
+    CoordinatorRuntime.GrantedValue<GroupReply.Committed> granted =
+        runtime.decide(context -> context.http().skip(skip, bounds, context.nowMs()));
+    List<CommitResult.Committed> committed = CommitOffsets.committedOffsets(granted.value());
+    return new CommitResult(OptionalLong.empty(), name, committed);
   }
 
-  private ServiceResult<Group> readGroup(ServingCluster cluster, String name) {
+  private Group readGroup(ServingCluster cluster, String name) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
     return LeaderRetry.call(
             cluster, () -> DescribeOffsets.readPositions(runtime, cluster, name, _ -> Set.of()))
-        .map(CoordinatorRuntime.GroupPositions::group);
+        .group();
   }
 
-  private static <T> ServiceResult<T> notBlocked(String detail) {
-    return ServiceResult.rejected(ErrorCode.NOT_BLOCKED, detail);
+  private static <T> T notBlocked(String detail) {
+    throw new ServiceException(ErrorCode.NOT_BLOCKED, detail);
   }
 }

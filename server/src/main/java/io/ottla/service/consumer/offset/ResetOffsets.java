@@ -7,14 +7,17 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.StartOffsets;
+import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.LogBounds;
@@ -40,42 +43,36 @@ final class ResetOffsets {
     this.consumerLookup = new ConsumerLookup(resolver);
   }
 
-  ServiceResult<CommitResult> reset(CommitRequest.Reset request) {
+  CommitResult reset(CommitRequest.Reset request) {
     var audit =
         AuditedOperation.begin(OperationType.OFFSET_RESET, request.group()).in(request.cluster());
-    return audit.end(reset(request, audit));
+    return audit.call(() -> reset(request, audit));
   }
 
-  private ServiceResult<CommitResult> reset(CommitRequest.Reset request, AuditedOperation audit) {
+  private CommitResult reset(CommitRequest.Reset request, AuditedOperation audit) {
     if (!Names.isLabel(request.group())) {
-      return ServiceResult.rejected(
-          ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
+      throw ServiceError.invalid("group", "group must have 1 to 249 printable characters")
+          .exception();
     }
     if (Group.isImplicit(request.group()) && !standaloneConsumerExists(request.group())) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.GROUP_NOT_FOUND,
           "group %s does not exist: there is no such standalone consumer"
               .formatted(request.group()));
     }
-    return resolver
-        .topicForGroup(request.cluster(), request.topic(), Optional.of(request.group()))
-        .then(topic -> resetTopic(topic, request, audit));
+    TopicRef topic =
+        resolver.topicForGroup(request.cluster(), request.topic(), Optional.of(request.group()));
+    return resetTopic(topic, request, audit);
   }
 
-  private ServiceResult<CommitResult> resetTopic(
+  private CommitResult resetTopic(
       TopicRef topic, CommitRequest.Reset request, AuditedOperation audit) {
     audit.in(topic.cluster().name());
-    Optional<ServiceError> error =
-        ConsumerRegistration.checkNotQueue(topic.cluster(), request.group());
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
-    }
-    return LeaderRetry.call(topic.cluster(), () -> resolveTargets(topic, request))
-        .then(
-            targets -> {
-              OffsetAudit.addOffsets(audit, targets, OffsetToCommit::topic, OffsetToCommit::offset);
-              return reset(topic.cluster(), request, targets);
-            });
+    ConsumerRegistration.checkNotQueue(topic.cluster(), request.group());
+    SortedMap<TopicPartition, OffsetToCommit> targets =
+        LeaderRetry.call(topic.cluster(), () -> resolveTargets(topic, request));
+    OffsetAudit.addOffsets(audit, targets, OffsetToCommit::topic, OffsetToCommit::offset);
+    return reset(topic.cluster(), request, targets);
   }
 
   /**
@@ -85,61 +82,59 @@ final class ResetOffsets {
   private boolean standaloneConsumerExists(String group) {
     OptionalLong consumerId = Group.implicitConsumerId(group);
     return consumerId.isPresent()
-        && consumerLookup.find(consumerId.getAsLong())
+        && ServiceResult.of(() -> consumerLookup.find(consumerId.getAsLong()))
             instanceof ServiceResult.Ok<ConsumerRef>(ConsumerRef consumerRef)
         && consumerRef.consumer().group().equals(group);
   }
 
-  private static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveTargets(
+  private static SortedMap<TopicPartition, OffsetToCommit> resolveTargets(
       TopicRef topicRef, CommitRequest.Reset request) {
     return request.to().isPresent()
         ? resolveForAllPartitions(topicRef, request.to().get())
         : CommitOffsets.resolveTargets(
             request.offsets(),
-            name ->
-                name.isEmpty() || name.get().equals(topicRef.topic().name())
-                    ? ServiceResult.ok(topicRef.topic())
-                    : ServiceResult.rejected(
-                        ServiceError.invalid(
-                            "topic",
-                            "all offsets in a reset must be for the same topic: "
-                                + request.topic())));
+            name -> {
+              if (name.isPresent() && !name.get().equals(topicRef.topic().name())) {
+                throw ServiceError.invalid(
+                        "topic",
+                        "all offsets in a reset must be for the same topic: " + request.topic())
+                    .exception();
+              }
+              return topicRef.topic();
+            });
   }
 
-  private static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveForAllPartitions(
+  private static SortedMap<TopicPartition, OffsetToCommit> resolveForAllPartitions(
       TopicRef topicRef, StartFrom to) {
     Topic topic = topicRef.topic();
     SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     LeaderOffsets leaders = LeaderOffsets.now(topicRef.cluster());
     for (int i = 0; i < topic.partitions(); i++) {
       TopicPartition partition = new TopicPartition(topic.id(), i);
-      switch (StartOffsets.resolveOnLeader(leaders, partition, to)) {
+      switch (ServiceResult.of(() -> StartOffsets.resolveOnLeader(leaders, partition, to))) {
         case ServiceResult.Ok<Long>(Long offset) ->
             targets.put(partition, new OffsetToCommit(topic.name(), offset, ""));
         case ServiceResult.Rejected<Long>(var error) -> {
-          return ServiceResult.rejected(error);
+          throw error.exception();
         }
       }
     }
-    return ServiceResult.ok(targets);
+    return targets;
   }
 
-  private ServiceResult<CommitResult> reset(
+  private CommitResult reset(
       ServingCluster cluster,
       CommitRequest.Reset request,
       SortedMap<TopicPartition, OffsetToCommit> targets) {
     LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, targets.keySet());
     GroupRequest.Reset reset = new GroupRequest.Reset(request.group(), targets);
-    return coordinators
-        .runtimeFor(cluster, request.group())
-        .decideFor(
-            resolver.authorization().owner(),
-            context -> context.http().reset(reset, bounds, context.nowMs()))
-        .map(
-            granted ->
-                new CommitResult(
-                    OptionalLong.empty(),
-                    request.group(),
-                    CommitOffsets.committedOffsets(granted.value())));
+    CoordinatorRuntime.GrantedValue<GroupReply.Committed> granted =
+        coordinators
+            .runtimeFor(cluster, request.group())
+            .decideFor(
+                resolver.authorization().owner(),
+                context -> context.http().reset(reset, bounds, context.nowMs()));
+    return new CommitResult(
+        OptionalLong.empty(), request.group(), CommitOffsets.committedOffsets(granted.value()));
   }
 }

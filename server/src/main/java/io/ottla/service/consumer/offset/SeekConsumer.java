@@ -16,6 +16,7 @@ import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.GroupRequest.OffsetToCommit;
+import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.Member;
@@ -40,22 +41,22 @@ public final class SeekConsumer {
   }
 
   /** Sets the consumer's positions, and ends any poll that it has in progress. */
-  public ServiceResult<SeekResult> seek(SeekRequest request) {
-    return consumerLookup
-        .find(request.consumerId())
-        .then(consumerRef -> resolveAndSeek(consumerRef, request));
+  public SeekResult seek(SeekRequest request) {
+    ConsumerRef consumerRef = consumerLookup.find(request.consumerId());
+    return resolveAndSeek(consumerRef, request);
   }
 
-  private ServiceResult<SeekResult> resolveAndSeek(ConsumerRef consumerRef, SeekRequest request) {
-    return LeaderRetry.call(consumerRef.cluster(), () -> resolveTargets(consumerRef, request))
-        .then(targets -> seek(consumerRef, runtimeFor(consumerRef), targets));
+  private SeekResult resolveAndSeek(ConsumerRef consumerRef, SeekRequest request) {
+    SortedMap<TopicPartition, OffsetToCommit> targets =
+        LeaderRetry.call(consumerRef.cluster(), () -> resolveTargets(consumerRef, request));
+    return seek(consumerRef, runtimeFor(consumerRef), targets);
   }
 
   private CoordinatorRuntime runtimeFor(ConsumerRef consumerRef) {
     return coordinators.runtimeFor(consumerRef.cluster(), consumerRef.consumer().group());
   }
 
-  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveTargets(
+  private SortedMap<TopicPartition, OffsetToCommit> resolveTargets(
       ConsumerRef consumerRef, SeekRequest request) {
     return switch (request) {
       case SeekRequest.Offsets(long _, List<PartitionOffset> offsets) ->
@@ -70,27 +71,27 @@ public final class SeekConsumer {
    * Resolves the seek target to an offset in each assigned partition. The assignment is taken from
    * the group's applied state.
    */
-  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveForAssignedPartitions(
+  private SortedMap<TopicPartition, OffsetToCommit> resolveForAssignedPartitions(
       ConsumerRef consumerRef, StartFrom to) {
     Optional<GroupView> groups = runtimeFor(consumerRef).groups();
     if (groups.isEmpty()) {
-      return ServiceResult.rejected(
-          CoordinatorErrors.noCoordinator(consumerRef.cluster(), consumerRef.consumer().group()));
+      throw CoordinatorErrors.noCoordinator(consumerRef.cluster(), consumerRef.consumer().group())
+          .exception();
     }
     SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     LeaderOffsets leaders = LeaderOffsets.now(consumerRef.cluster());
     for (Map.Entry<TopicPartition, Ownership> entry :
         assignedPartitions(consumerRef, groups.get()).entrySet()) {
       TopicPartition partition = entry.getKey();
-      switch (StartOffsets.resolveOnLeader(leaders, partition, to)) {
+      switch (ServiceResult.of(() -> StartOffsets.resolveOnLeader(leaders, partition, to))) {
         case ServiceResult.Ok<Long>(Long offset) ->
             targets.put(partition, new OffsetToCommit(entry.getValue().topic(), offset, ""));
         case ServiceResult.Rejected<Long>(var error) -> {
-          return ServiceResult.rejected(error);
+          throw error.exception();
         }
       }
     }
-    return ServiceResult.ok(targets);
+    return targets;
   }
 
   private static Map<TopicPartition, Ownership> assignedPartitions(
@@ -104,7 +105,7 @@ public final class SeekConsumer {
         .orElse(new TreeMap<>());
   }
 
-  private static ServiceResult<SeekResult> seek(
+  private static SeekResult seek(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
       SortedMap<TopicPartition, OffsetToCommit> targets) {
@@ -113,18 +114,11 @@ public final class SeekConsumer {
     targets.forEach((partition, target) -> offsets.put(partition, target.offset()));
     LogBounds bounds = LeaderOffsets.awaitConfirmed(consumerRef.cluster(), targets.keySet());
     var seek = new GroupRequest.Seek(group, consumerRef.memberId(), offsets);
-    return runtime
-        .decide(context -> context.http().seek(seek, bounds, context.nowMs()))
-        .then(
-            granted -> {
-              runtime.polls().wake(new MemberKey(group, consumerRef.memberId()));
-              return ServiceResult.ok(
-                  new SeekResult(
-                      consumerRef.consumer().id(),
-                      group,
-                      positions(targets),
-                      granted.value().encode()));
-            });
+    CoordinatorRuntime.GrantedValue<Cursor> granted =
+        runtime.decide(context -> context.http().seek(seek, bounds, context.nowMs()));
+    runtime.polls().wake(new MemberKey(group, consumerRef.memberId()));
+    return new SeekResult(
+        consumerRef.consumer().id(), group, positions(targets), granted.value().encode());
   }
 
   private static List<PartitionPosition> positions(

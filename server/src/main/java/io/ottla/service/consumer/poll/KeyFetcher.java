@@ -96,7 +96,7 @@ final class KeyFetcher {
     boolean mustRepeat;
     do {
       mustRepeat =
-          switch (LeaderRetry.call(cluster, response::findLeaders)) {
+          switch (ServiceResult.of(() -> LeaderRetry.call(cluster, response::findLeaders))) {
             case ServiceResult.Ok<List<Leader>>(List<Leader> leaders) -> response.runRound(leaders);
             case ServiceResult.Rejected<List<Leader>>(ServiceError error) -> {
               fetcher.fail(error);
@@ -131,7 +131,7 @@ final class KeyFetcher {
       this.scan = fetcher.scan();
     }
 
-    ServiceResult<List<Leader>> findLeaders() {
+    List<Leader> findLeaders() {
       List<Leader> leaders = new ArrayList<>();
       for (int number = 0; number < topic.partitions(); number++) {
         var partition = new TopicPartition(topic.id(), number);
@@ -139,11 +139,11 @@ final class KeyFetcher {
         LogOffsets offsets =
             reader == null ? null : reader.offsets(topic.id(), number).orElse(null);
         if (reader == null || offsets == null) {
-          return ServiceResult.rejected(CoordinatorErrors.unreadable(cluster, partition));
+          throw CoordinatorErrors.unreadable(cluster, partition).exception();
         }
         leaders.add(new Leader(partition, reader, offsets));
       }
-      return ServiceResult.ok(leaders);
+      return leaders;
     }
 
     /** Returns whether another round must follow. */

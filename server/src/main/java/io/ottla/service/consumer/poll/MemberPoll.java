@@ -6,7 +6,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
@@ -115,15 +115,15 @@ public final class MemberPoll implements AutoCloseable {
    * Starts a poll: obtains the assignment from the coordinator and initializes missing positions.
    * The caller must close the returned poll.
    */
-  public static ServiceResult<MemberPoll> begin(
+  public static MemberPoll begin(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
       BatchReader batchReader,
       GroupRequest.Poll request,
       ReadLimits limits) {
-    return plan(consumerRef, runtime, request)
-        .then(grantedPlan -> authorize(consumerRef, grantedPlan))
-        .then(grantedPlan -> create(consumerRef, runtime, grantedPlan, batchReader, limits));
+    GrantedValue<PollPlan> grantedPlanTmp0 = plan(consumerRef, runtime, request);
+    GrantedValue<PollPlan> grantedPlan = authorize(consumerRef, grantedPlanTmp0);
+    return create(consumerRef, runtime, grantedPlan, batchReader, limits);
   }
 
   /**
@@ -132,7 +132,7 @@ public final class MemberPoll implements AutoCloseable {
    * checks run under the coordinator's lock, so that the stream neither undoes a seek nor
    * supersedes that request. The caller must close both polls.
    */
-  public ServiceResult<MemberPoll> beginNext(GroupRequest.Poll request) {
+  public MemberPoll beginNext(GroupRequest.Poll request) {
     // Checked only once: on a retry, the newer poll could be this call's own first attempt.
     var isFirstAttempt = new AtomicBoolean(true);
     var next = new AtomicReference<>(request);
@@ -147,40 +147,39 @@ public final class MemberPoll implements AutoCloseable {
           }
           return startPoll(context, Objects.requireNonNull(next.get()));
         };
-    return plan(consumerRef, runtime, start)
-        .then(nextPlan -> authorize(consumerRef, nextPlan))
-        .then(nextPlan -> create(consumerRef, runtime, nextPlan, batchReader, limits));
+    GrantedValue<PollPlan> nextPlanTmp1 = plan(consumerRef, runtime, start);
+    GrantedValue<PollPlan> nextPlan = authorize(consumerRef, nextPlanTmp1);
+    return create(consumerRef, runtime, nextPlan, batchReader, limits);
   }
 
-  private static ServiceResult<MemberPoll> create(
+  private static MemberPoll create(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
       GrantedValue<PollPlan> grantedPlan,
       BatchReader batchReader,
       ReadLimits limits) {
-    return Filter.compileIfPresent(grantedPlan.value().filter())
-        .map(ReadFilter::of)
-        .then(filter -> limits.reserveReaderMemory(filter.memoryBytes()).map(_ -> filter))
-        .map(
-            filter ->
-                new MemberPoll(consumerRef, runtime, grantedPlan, batchReader, limits, filter));
+    ReadFilter filterTmp2 = ReadFilter.of(Filter.compileIfPresent(grantedPlan.value().filter()));
+    limits.reserveReaderMemory(filterTmp2.memoryBytes());
+    ReadFilter filter = filterTmp2;
+    return new MemberPoll(consumerRef, runtime, grantedPlan, batchReader, limits, filter);
   }
 
   /** Rejects the poll if the principal may not read one of the assigned topics. */
-  private static ServiceResult<GrantedValue<PollPlan>> authorize(
+  private static GrantedValue<PollPlan> authorize(
       ConsumerRef consumerRef, GrantedValue<PollPlan> grantedPlan) {
     return grantedPlan.value().membership().assigned().values().stream()
         .map(Ownership::topic)
         .distinct()
-        .flatMap(topic -> authorizeTopic(consumerRef, topic).stream())
+        .flatMap(topic -> ServiceResult.errorOf(() -> authorizeTopic(consumerRef, topic)).stream())
         .findAny()
         .<ServiceResult<GrantedValue<PollPlan>>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(grantedPlan));
+        .orElseGet(() -> ServiceResult.ok(grantedPlan))
+        .orThrow();
   }
 
-  private static Optional<ServiceError> authorizeTopic(ConsumerRef consumerRef, String topic) {
+  private static void authorizeTopic(ConsumerRef consumerRef, String topic) {
     Optional<String> group = Optional.of(consumerRef.consumer().group());
-    return consumerRef.authorization().checkTopic(consumerRef.cluster().name(), topic, group);
+    consumerRef.authorization().checkTopic(consumerRef.cluster().name(), topic, group);
   }
 
   /**
@@ -188,12 +187,12 @@ public final class MemberPoll implements AutoCloseable {
    * initial position at the log end or at a timestamp is also committed. Retries if the coordinator
    * changes.
    */
-  public static ServiceResult<GrantedValue<PollPlan>> plan(
+  public static GrantedValue<PollPlan> plan(
       ConsumerRef consumerRef, CoordinatorRuntime runtime, GroupRequest.Poll request) {
     return plan(consumerRef, runtime, context -> startPoll(context, request));
   }
 
-  private static ServiceResult<GrantedValue<PollPlan>> plan(
+  private static GrantedValue<PollPlan> plan(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
       Function<DecisionContext, Decision<PollPlan>> start) {
@@ -205,20 +204,14 @@ public final class MemberPoll implements AutoCloseable {
     return context.http().poll(request, context.topics(), context.bounds(), context.nowMs());
   }
 
-  private static ServiceResult<GrantedValue<PollPlan>> planOnce(
+  private static GrantedValue<PollPlan> planOnce(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
       Function<DecisionContext, Decision<PollPlan>> start) {
-    return runtime
-        .decideFor(consumerRef.consumer().owner(), start)
-        .then(
-            grantedPlan -> {
-              // Wake any older poll of this member, so that it detects that it was superseded.
-              runtime
-                  .polls()
-                  .wake(new MemberKey(consumerRef.consumer().group(), consumerRef.memberId()));
-              return initializePositions(consumerRef.cluster(), runtime, grantedPlan);
-            });
+    GrantedValue<PollPlan> grantedPlan = runtime.decideFor(consumerRef.consumer().owner(), start);
+    // Wake any older poll of this member, so that it detects that it was superseded.
+    runtime.polls().wake(new MemberKey(consumerRef.consumer().group(), consumerRef.memberId()));
+    return initializePositions(consumerRef.cluster(), runtime, grantedPlan);
   }
 
   /** Excludes partitions from this poll. The member's positions in them do not change. */
@@ -273,32 +266,33 @@ public final class MemberPoll implements AutoCloseable {
                 limits.quota()));
   }
 
-  private static ServiceResult<GrantedValue<PollPlan>> initializePositions(
+  private static GrantedValue<PollPlan> initializePositions(
       ServingCluster cluster, CoordinatorRuntime runtime, GrantedValue<PollPlan> grantedPlan) {
     PollPlan plan = grantedPlan.value();
     if (plan.unresolvedStarts().isEmpty()) {
-      return ServiceResult.ok(grantedPlan);
+      return grantedPlan;
     }
-    return LeaderRetry.call(cluster, () -> StartOffsets.resolve(cluster, plan.unresolvedStarts()))
-        .then(offsets -> startAt(runtime, grantedPlan, offsets));
+    Map<TopicPartition, Long> offsets =
+        LeaderRetry.call(cluster, () -> StartOffsets.resolve(cluster, plan.unresolvedStarts()));
+    return startAt(runtime, grantedPlan, offsets);
   }
 
-  private static ServiceResult<GrantedValue<PollPlan>> startAt(
+  private static GrantedValue<PollPlan> startAt(
       CoordinatorRuntime runtime,
       GrantedValue<PollPlan> grantedPlan,
       Map<TopicPartition, Long> offsets) {
     if (offsets.isEmpty()) {
-      return ServiceResult.ok(grantedPlan);
+      return grantedPlan;
     }
-    return runtime
-        .decide(
+    PollPlan updatedPlan =
+        runtime.decide(
             grantedPlan.coordinator(),
             context ->
                 context
                     .http()
                     .initializePositions(
-                        grantedPlan.value(), offsets, context.bounds(), context.nowMs()))
-        .map(updatedPlan -> new GrantedValue<>(updatedPlan, grantedPlan.coordinator()));
+                        grantedPlan.value(), offsets, context.bounds(), context.nowMs()));
+    return new GrantedValue<>(updatedPlan, grantedPlan.coordinator());
   }
 
   /**
@@ -353,45 +347,42 @@ public final class MemberPoll implements AutoCloseable {
    * Returns an error if the cluster, any topic that this poll reads, or all subscribed topics were
    * deleted.
    */
-  public Optional<ServiceError> checkDeleted() {
-    return runtime
-        .checkClusterDeleted()
-        .or(this::checkAnyTopicDeleted)
-        .or(this::checkAllTopicsDeleted);
+  public void checkDeleted() {
+    ServiceResult.throwIfPresent(
+        ServiceResult.errorOf(() -> runtime.checkClusterDeleted())
+            .or(() -> ServiceResult.errorOf(() -> checkAnyTopicDeleted()))
+            .or(() -> ServiceResult.errorOf(() -> checkAllTopicsDeleted())));
   }
 
-  private Optional<ServiceError> checkAnyTopicDeleted() {
+  private void checkAnyTopicDeleted() {
     ClusterView view = consumerRef.cluster().view();
     if (view.appliedIndex() == topicsVerifiedAtIndex) {
-      return Optional.empty();
+
+      return;
     }
     boolean allTopicsExist = true;
     for (Map.Entry<UUID, String> topic : topicNames.entrySet()) {
       allTopicsExist &= view.topic(topic.getKey()).isPresent();
-      Optional<ServiceError> error =
-          DeletionChecks.checkTopic(consumerRef.cluster(), topic.getKey(), topic.getValue());
-      if (error.isPresent()) {
-        return error;
-      }
+      DeletionChecks.checkTopic(consumerRef.cluster(), topic.getKey(), topic.getValue());
     }
     topicsVerifiedAtIndex = allTopicsExist ? view.appliedIndex() : -1;
-    return Optional.empty();
   }
 
   /** Returns an error if the cluster or all subscribed topics were deleted. */
-  Optional<ServiceError> checkAllTopicsDeleted() {
-    boolean mayAllBeDeleted = topicNames.isEmpty() || checkAnyTopicDeleted().isPresent();
-    return runtime
-        .checkClusterDeleted()
-        .or(
-            () ->
-                mayAllBeDeleted
-                    ? subscription()
-                        .flatMap(
-                            subscription ->
-                                DeletionChecks.checkAnyTopicExists(
-                                    consumerRef.cluster(), subscription.topics()))
-                    : Optional.empty());
+  void checkAllTopicsDeleted() {
+    boolean mayAllBeDeleted =
+        topicNames.isEmpty() || ServiceResult.errorOf(() -> checkAnyTopicDeleted()).isPresent();
+    runtime.checkClusterDeleted();
+    if (mayAllBeDeleted) {
+      ServiceResult.throwIfPresent(
+          subscription()
+              .flatMap(
+                  subscription ->
+                      ServiceResult.errorOf(
+                          () ->
+                              DeletionChecks.checkAnyTopicExists(
+                                  consumerRef.cluster(), subscription.topics()))));
+    }
   }
 
   /** Returns whether any of the member's partitions are being revoked. */
@@ -477,12 +468,15 @@ public final class MemberPoll implements AutoCloseable {
    * @param gracePeriod how long the member has to reconnect
    */
   public void onDisconnect(Duration gracePeriod) {
-    runtime.decide(
-        grantedPlan.coordinator(),
-        context ->
-            context
-                .http()
-                .onDisconnect(grantedPlan.value(), gracePeriod.toMillis(), context.nowMs()));
+    ServiceResult.of(
+        () ->
+            runtime.decide(
+                grantedPlan.coordinator(),
+                context ->
+                    context
+                        .http()
+                        .onDisconnect(
+                            grantedPlan.value(), gracePeriod.toMillis(), context.nowMs())));
   }
 
   /**
@@ -511,34 +505,36 @@ public final class MemberPoll implements AutoCloseable {
    * Returns the fetched events and advances the member's position past them. The poll can then
    * fetch again.
    */
-  public ServiceResult<PollDelivery> deliver() {
+  public PollDelivery deliver() {
     if (abandoned) {
       onDisconnect(UNTIL_SESSION_TIMEOUT);
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the client has disconnected");
+      throw new ServiceException(ErrorCode.NOT_READY, "the client has disconnected");
     }
     if (fetcher.error().isPresent()) {
-      return ServiceResult.rejected(fetcher.error().get());
+      throw fetcher.error().get().exception();
     }
     PollPlan plan = grantedPlan.value();
     PollFetcher completedFetch = fetcher;
     ServiceResult<Delivered> result =
-        runtime.decide(
-            grantedPlan.coordinator(),
-            context ->
-                context
-                    .http()
-                    .completePoll(
-                        plan, completedFetch.nextOffsets(), context.bounds(), context.nowMs()));
-    return result.then(
-        delivered -> {
-          fetcher = completedFetch.nextFetcher(limits, delivered.accepted());
-          return ServiceResult.ok(
-              new PollDelivery(
-                  PollResponses.build(consumerRef, plan, completedFetch, delivered),
-                  delivered,
-                  completedFetch.isFull(),
-                  !filter.selectsAll() && !completedFetch.nextOffsets().isEmpty()));
-        });
+        ServiceResult.of(
+            () ->
+                runtime.decide(
+                    grantedPlan.coordinator(),
+                    context ->
+                        context
+                            .http()
+                            .completePoll(
+                                plan,
+                                completedFetch.nextOffsets(),
+                                context.bounds(),
+                                context.nowMs())));
+    Delivered delivered = result.orThrow();
+    fetcher = completedFetch.nextFetcher(limits, delivered.accepted());
+    return new PollDelivery(
+        PollResponses.build(consumerRef, plan, completedFetch, delivered),
+        delivered,
+        completedFetch.isFull(),
+        !filter.selectsAll() && !completedFetch.nextOffsets().isEmpty());
   }
 
   @Override

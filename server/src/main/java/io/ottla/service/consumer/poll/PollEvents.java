@@ -4,14 +4,12 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollResolver.ResolvedPoll;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.reader.BatchReader;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -63,7 +61,7 @@ public final class PollEvents {
    * disconnects, the wait ends, the consumer's position is unchanged, and its session timeout runs
    * from that moment.
    */
-  public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
+  public PollResult poll(PollRequest request, WaitingClient client) {
     return pollResolver.withConsumer(request, resolved -> poll(resolved, request, client));
   }
 
@@ -71,8 +69,7 @@ public final class PollEvents {
    * Polls, and retries if the coordinator changes before delivery. A poll that has already waited
    * for events fails instead, because a retry could supersede a newer poll of the same consumer.
    */
-  private ServiceResult<PollResult> poll(
-      ResolvedPoll resolved, PollRequest request, WaitingClient client) {
+  private PollResult poll(ResolvedPoll resolved, PollRequest request, WaitingClient client) {
     AtomicBoolean hasWaited = new AtomicBoolean();
     WaitingClient trackingClient =
         callback -> {
@@ -85,22 +82,19 @@ public final class PollEvents {
         () -> !hasWaited.get());
   }
 
-  private ServiceResult<PollResult> pollOnce(
-      ResolvedPoll resolved, PollRequest request, WaitingClient client) {
+  private PollResult pollOnce(ResolvedPoll resolved, PollRequest request, WaitingClient client) {
     long startNanos = System.nanoTime();
     CoordinatorRuntime runtime =
         coordinators.runtimeFor(
             resolved.consumerRef().cluster(), resolved.consumerRef().consumer().group());
-    return MemberPoll.begin(
-            resolved.consumerRef(), runtime, batchReader, resolved.poll(), request.limits())
-        .then(
-            poll -> {
-              MemberPoll activePoll = poll.excludePaused(request.paused());
-              return fetchAndDeliver(activePoll, request.limits().maxWait(), client, startNanos);
-            });
+    MemberPoll poll =
+        MemberPoll.begin(
+            resolved.consumerRef(), runtime, batchReader, resolved.poll(), request.limits());
+    MemberPoll activePoll = poll.excludePaused(request.paused());
+    return fetchAndDeliver(activePoll, request.limits().maxWait(), client, startNanos);
   }
 
-  private ServiceResult<PollResult> fetchAndDeliver(
+  private PollResult fetchAndDeliver(
       MemberPoll memberPoll, Duration maxWait, WaitingClient client, long startNanos) {
     long waitedNanos = 0;
     try (MemberPoll poll = memberPoll) {
@@ -110,15 +104,14 @@ public final class PollEvents {
         poll.await(maxWait);
         waitedNanos = System.nanoTime() - waitStartNanos;
       }
-      Optional<ServiceError> deletionError =
-          poll.hasResult() ? Optional.empty() : poll.checkAllTopicsDeleted();
-      if (deletionError.isPresent()) {
-        return ServiceResult.rejected(deletionError.get());
+      if (!poll.hasResult()) {
+        poll.checkAllTopicsDeleted();
       }
-      return poll.deliver().then(delivery -> ServiceResult.ok(delivery.result()));
+      MemberPoll.PollDelivery delivery = poll.deliver();
+      return delivery.result();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
+      throw new ServiceException(ErrorCode.NOT_READY, "the server is stopping");
     } finally {
       latencyNanos.addSince(startNanos + waitedNanos);
     }

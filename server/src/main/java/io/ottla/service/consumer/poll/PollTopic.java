@@ -90,14 +90,14 @@ public final class PollTopic {
   }
 
   /** Returns the next events, blocking up to the request's maximum wait if there are none. */
-  public ServiceResult<TopicEvents> poll(TopicRequest request) throws InterruptedException {
-    return switch (open(request, false)) {
+  public TopicEvents poll(TopicRequest request) throws InterruptedException {
+    return switch (ServiceResult.of(() -> open(request, false))) {
       case ServiceResult.Ok<TopicTailer>(TopicTailer tailer) -> {
         try (tailer) {
           yield tailer.poll();
         }
       }
-      case ServiceResult.Rejected<TopicTailer>(var error) -> ServiceResult.rejected(error);
+      case ServiceResult.Rejected<TopicTailer>(var error) -> throw error.exception();
     };
   }
 
@@ -105,43 +105,33 @@ public final class PollTopic {
    * Opens a tailer for a stream. The caller must close it. If the cursor's topic has been deleted,
    * the stream reports its positions as skipped, and starts as it would without a cursor.
    */
-  public ServiceResult<TopicTailer> open(TopicRequest request) {
+  public TopicTailer open(TopicRequest request) {
     return open(request, true);
   }
 
-  private ServiceResult<TopicTailer> open(TopicRequest request, boolean isStream) {
-    return resolver
-        .topic(request.cluster(), request.topic(), request.filter())
-        .then(source -> withKey(source, request))
-        .then(source -> request.limits().reserveReaderMemory(memoryBytes(source)).map(_ -> source))
-        .then(
-            source ->
-                firstFetcher(source, request, isStream)
-                    .map(
-                        fetcher ->
-                            new TopicTailer(
-                                resolver,
-                                source,
-                                fetcher,
-                                request.limits(),
-                                watchers,
-                                batchReader,
-                                request.order())));
+  private TopicTailer open(TopicRequest request, boolean isStream) {
+    ReadableTopic sourceTmp1 = resolver.topic(request.cluster(), request.topic(), request.filter());
+    ReadableTopic sourceTmp0 = withKey(sourceTmp1, request);
+    request.limits().reserveReaderMemory(memoryBytes(sourceTmp0));
+    ReadableTopic source = sourceTmp0;
+    PollFetcher fetcher = firstFetcher(source, request, isStream);
+    return new TopicTailer(
+        resolver, source, fetcher, request.limits(), watchers, batchReader, request.order());
   }
 
-  private static ServiceResult<ReadableTopic> withKey(ReadableTopic source, TopicRequest request) {
-    return request.isPlainTextKey()
-        ? TextKeys.validate(source.cluster().view(), source.topic(), "key")
-            .map(_ -> source.withKey(request.key()))
-        : ServiceResult.ok(source.withKey(request.key()));
+  private static ReadableTopic withKey(ReadableTopic source, TopicRequest request) {
+    if (request.isPlainTextKey()) {
+      TextKeys.validate(source.cluster().view(), source.topic(), "key");
+      return source.withKey(request.key());
+    }
+    return source.withKey(request.key());
   }
 
   private static long memoryBytes(ReadableTopic source) {
     return source.filter().memoryBytes() + PARTITION_BYTES * source.topic().partitions();
   }
 
-  private ServiceResult<PollFetcher> firstFetcher(
-      ReadableTopic source, TopicRequest request, boolean isStream) {
+  private PollFetcher firstFetcher(ReadableTopic source, TopicRequest request, boolean isStream) {
     if (request.cursor().isEmpty()) {
       return start(source, request);
     }
@@ -150,18 +140,20 @@ public final class PollTopic {
             .filter(decoded -> decoded.memberId().equals(TopicTailer.memberId(request.order())))
             .orElse(null);
     if (cursor == null) {
-      return ServiceResult.rejected(invalidCursor());
+      throw invalidCursor().exception();
     }
     if (isStream && request.order() == KeyOrder.OLDEST && !cursor.positions().isEmpty()) {
       UUID topicId = cursor.positions().firstKey().topicId();
       if (!source.cluster().canResolve(view -> view.topic(topicId).isPresent())) {
-        return ServiceResult.rejected(source.cluster().staleViewError());
+        throw source.cluster().staleViewError().exception();
       }
       if (source.cluster().view().topic(topicId).isEmpty()) {
-        return start(source, request).map(fetcher -> withLostPositions(fetcher, source, cursor));
+        PollFetcher fetcher = start(source, request);
+        return withLostPositions(fetcher, source, cursor);
       }
     }
-    return validate(cursor, source).map(_ -> resume(source, cursor, request.limits()));
+    validate(cursor, source);
+    return resume(source, cursor, request.limits());
   }
 
   private static PollFetcher withLostPositions(
@@ -176,13 +168,14 @@ public final class PollTopic {
     return fetcher;
   }
 
-  private ServiceResult<PollFetcher> start(ReadableTopic source, TopicRequest request) {
+  private PollFetcher start(ReadableTopic source, TopicRequest request) {
     Map<TopicPartition, StartFrom> starts = new HashMap<>();
     for (int partition = 0; partition < source.topic().partitions(); partition++) {
       starts.put(new TopicPartition(source.topic().id(), partition), request.from());
     }
-    return LeaderRetry.call(source.cluster(), () -> StartOffsets.resolve(source.cluster(), starts))
-        .map(offsets -> newFetcher(source, offsets, Map.of(), request.limits()));
+    Map<TopicPartition, Long> offsets =
+        LeaderRetry.call(source.cluster(), () -> StartOffsets.resolve(source.cluster(), starts));
+    return newFetcher(source, offsets, Map.of(), request.limits());
   }
 
   private PollFetcher resume(ReadableTopic source, Cursor cursor, ReadLimits limits) {
@@ -213,18 +206,19 @@ public final class PollTopic {
   }
 
   /** Cursors are not signed, so each partition must be checked against the authorized topic. */
-  private static ServiceResult<Cursor> validate(Cursor cursor, ReadableTopic source) {
+  private static Cursor validate(Cursor cursor, ReadableTopic source) {
     return cursor.positions().keySet().stream()
-        .flatMap(partition -> checkPartition(partition, source).stream())
+        .flatMap(
+            partition -> ServiceResult.errorOf(() -> checkPartition(partition, source)).stream())
         .findFirst()
         .<ServiceResult<Cursor>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(cursor));
+        .orElseGet(() -> ServiceResult.ok(cursor))
+        .orThrow();
   }
 
-  private static Optional<ServiceError> checkPartition(
-      TopicPartition partition, ReadableTopic source) {
+  private static void checkPartition(TopicPartition partition, ReadableTopic source) {
     if (!partition.topicId().equals(source.topic().id())) {
-      return Optional.of(source.foreignCursorError());
+      throw source.foreignCursorError().exception();
     }
     // The cursor may come from a node that has already seen new partitions.
     Predicate<ClusterView> exists =
@@ -233,9 +227,11 @@ public final class PollTopic {
                 && partition.partition()
                     < view.topic(partition.topicId()).map(Topic::partitions).orElse(0);
     if (!source.cluster().canResolve(exists)) {
-      return Optional.of(source.cluster().staleViewError());
+      throw source.cluster().staleViewError().exception();
     }
-    return exists.test(source.cluster().view()) ? Optional.empty() : Optional.of(invalidCursor());
+    if (!exists.test(source.cluster().view())) {
+      throw invalidCursor().exception();
+    }
   }
 
   private static ServiceError invalidCursor() {

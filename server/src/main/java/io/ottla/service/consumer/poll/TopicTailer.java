@@ -2,7 +2,6 @@ package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
@@ -24,7 +23,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -94,13 +92,10 @@ public final class TopicTailer implements AutoCloseable {
    * maxWait} expires, the scan limit is reached or {@link #cancel} is called. A partition without a
    * leader does not fail the read, and keeps its position, unless the read is by key.
    */
-  public ServiceResult<TopicEvents> next(Duration maxWait) throws InterruptedException {
+  public TopicEvents next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
     while (true) {
-      Optional<ServiceError> deletionError = resolver.checkDeleted(cluster, source.topic());
-      if (deletionError.isPresent()) {
-        return ServiceResult.rejected(deletionError.get());
-      }
+      resolver.checkDeleted(cluster, source.topic());
       trackNewPartitions();
       resolveMissingPositions();
       skipNonCandidates();
@@ -118,7 +113,7 @@ public final class TopicTailer implements AutoCloseable {
    * Like {@link #next}, for the only read of a poll. A long poll reads before it registers for
    * wakeups, because a registration makes this node request change notices from remote leaders.
    */
-  ServiceResult<TopicEvents> poll() throws InterruptedException {
+  TopicEvents poll() throws InterruptedException {
     if (!cluster.isMultiNode()
         || keyFetcher != null
         || limits.maxWait().isZero()
@@ -188,7 +183,7 @@ public final class TopicTailer implements AutoCloseable {
     Map<TopicPartition, StartFrom> starts = new HashMap<>();
     partitions.forEach(partition -> starts.put(partition, StartFrom.EARLIEST));
     starts.keySet().removeAll(fetcher.positions().keySet());
-    StartOffsets.resolve(cluster, starts)
+    ServiceResult.of(() -> StartOffsets.resolve(cluster, starts))
         .toOptional()
         .orElse(Map.of())
         .forEach(fetcher::addPartition);
@@ -231,11 +226,11 @@ public final class TopicTailer implements AutoCloseable {
     return subscriber.hasReadAllCandidates(offsets());
   }
 
-  private ServiceResult<TopicEvents> deliver(List<PartitionRecords> records) {
+  private TopicEvents deliver(List<PartitionRecords> records) {
     PollFetcher completed = fetcher;
     fetcher = completed.nextFetcher(limits, completed.positions().keySet());
     if (completed.error().isPresent()) {
-      return ServiceResult.rejected(completed.error().get());
+      throw completed.error().get().exception();
     }
     Topic topic = source.topic();
     List<Skipped> skipped = new ArrayList<>();
@@ -253,16 +248,15 @@ public final class TopicTailer implements AutoCloseable {
         records.stream().map(run -> new TopicPartition(topic.id(), run.partition())).toList();
     EventIds forward = new EventCursors(cursor, completed, partitionOrder);
     EventIds ids = order == KeyOrder.OLDEST ? forward : new BackwardIds(forward);
-    return ServiceResult.ok(
-        new TopicEvents(
-            cluster.name(),
-            topic.name(),
-            records,
-            cursor,
-            ids,
-            skipped,
-            completed.scanSummary(),
-            completed.isFull()));
+    return new TopicEvents(
+        cluster.name(),
+        topic.name(),
+        records,
+        cursor,
+        ids,
+        skipped,
+        completed.scanSummary(),
+        completed.isFull());
   }
 
   /** A backward read continues before an event, and not after it. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.MemberPoll;
 import io.ottla.service.consumer.poll.MemberPoll.PollDelivery;
@@ -99,7 +100,7 @@ final class ConsumerStream implements EventStream {
   }
 
   /** Opens a stream and starts its first poll. */
-  static ServiceResult<ConsumerStream> open(
+  static ConsumerStream open(
       ResolvedPoll resolved,
       CoordinatorRuntime runtime,
       BatchReader batchReader,
@@ -112,12 +113,10 @@ final class ConsumerStream implements EventStream {
             request.topics(),
             request.initialSubscription(),
             request.cursor());
-    return MemberPoll.begin(resolved.consumerRef(), runtime, batchReader, initialRequest, limits)
-        .then(
-            newPoll -> {
-              newPoll.register();
-              return ServiceResult.ok(new ConsumerStream(resolved, runtime, linger, newPoll));
-            });
+    MemberPoll newPoll =
+        MemberPoll.begin(resolved.consumerRef(), runtime, batchReader, initialRequest, limits);
+    newPoll.register();
+    return new ConsumerStream(resolved, runtime, linger, newPoll);
   }
 
   /** See {@link MemberPoll#reportLostPositions}. Call this before the first chunk. */
@@ -141,7 +140,7 @@ final class ConsumerStream implements EventStream {
   }
 
   @Override
-  public ServiceResult<Chunk> next(Duration maxWait) throws InterruptedException {
+  public Chunk next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
     recordSent();
     if (shouldLinger) {
@@ -149,7 +148,7 @@ final class ConsumerStream implements EventStream {
     }
     while (true) {
       Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
-      switch (pollOnce(remaining)) {
+      switch (ServiceResult.of(() -> pollOnce(remaining))) {
         case ServiceResult.Ok<PollDelivery>(PollDelivery delivery) -> {
           lastCursor = Optional.of(delivery.delivered().cursor());
           PollResult result = delivery.result();
@@ -165,7 +164,7 @@ final class ConsumerStream implements EventStream {
               || result.scan().limitReached()
               || cancelled
               || !remaining.isPositive()) {
-            return ServiceResult.ok(chunk);
+            return chunk;
           }
           recordSent();
         }
@@ -173,11 +172,10 @@ final class ConsumerStream implements EventStream {
           if (!error.code().retriable()
               || error.code() == ErrorCode.POLL_SUPERSEDED
               || error.requiresForwarding()) {
-            return ServiceResult.rejected(error);
+            throw error.exception();
           }
           if (cancelled || !remaining.isPositive()) {
-            return ServiceResult.ok(
-                new Chunk(List.of(), new FixedIds(encodeLastCursor()), List.of()));
+            return new Chunk(List.of(), new FixedIds(encodeLastCursor()), List.of());
           }
           poll.awaitOnce(RETRY_BACKOFF);
         }
@@ -203,25 +201,19 @@ final class ConsumerStream implements EventStream {
    * Fetches and delivers the available events. If there are none, waits for one wakeup and fetches
    * again.
    */
-  private ServiceResult<PollDelivery> pollOnce(Duration remainingWait) throws InterruptedException {
+  private PollDelivery pollOnce(Duration remainingWait) throws InterruptedException {
     PollStatus status = poll.status();
     if (status == PollStatus.SUPERSEDED) {
-      return ServiceResult.rejected(
+      throw new ServiceException(
           ErrorCode.POLL_SUPERSEDED, "superseded by a newer request from the same consumer");
     }
     if (status == PollStatus.MEMBER_LEFT) {
       return poll.deliver(); // fails with the specific error
     }
-    Optional<ServiceError> deletionError = poll.checkDeleted();
-    if (deletionError.isPresent()) {
-      return ServiceResult.rejected(deletionError.get());
-    }
+    poll.checkDeleted();
     boolean revocationDue = pendingRevocation != null && timeUntilRevocation().isZero();
     if (status != PollStatus.CURRENT || revocationDue || poll.hasUnresolvedPositions()) {
-      Optional<ServiceError> error = restartPoll();
-      if (error.isPresent()) {
-        return ServiceResult.rejected(error.get());
-      }
+      ServiceResult.throwIfPresent(restartPoll());
     }
     if (!poll.fetch() && !cancelled && remainingWait.isPositive() && canWait()) {
       poll.awaitOnce(
@@ -230,7 +222,7 @@ final class ConsumerStream implements EventStream {
               min(committer.timeUntilDue(), timeUntilRevocation())));
       poll.fetch();
     }
-    ServiceResult<PollDelivery> result = poll.deliver();
+    ServiceResult<PollDelivery> result = ServiceResult.of(() -> poll.deliver());
     if (result instanceof ServiceResult.Ok<PollDelivery>(PollDelivery delivery)) {
       if (delivery.delivered().membership().revoking().isEmpty()) {
         pendingRevocation = null;
@@ -239,10 +231,13 @@ final class ConsumerStream implements EventStream {
       }
       committer.updateMembership(delivery.delivered().membership());
       committer.commitIfDue();
-      return result;
+      return result.orThrow();
     }
     // After a concurrent seek, retry with a new poll.
-    return poll.status() == PollStatus.REPOSITIONED ? pollOnce(remainingWait) : result;
+    if (poll.status() == PollStatus.REPOSITIONED) {
+      return pollOnce(remainingWait);
+    }
+    return result.orThrow();
   }
 
   /**
@@ -272,7 +267,7 @@ final class ConsumerStream implements EventStream {
       pendingRevocation = null;
     }
     GroupRequest.Poll request = pollRequest(consumerRef, List.of(), Optional.empty(), lastCursor);
-    return switch (poll.beginNext(request)) {
+    return switch (ServiceResult.of(() -> poll.beginNext(request))) {
       case ServiceResult.Ok<MemberPoll>(MemberPoll newPoll) -> {
         MemberPoll previousPoll = poll;
         newPoll.register();

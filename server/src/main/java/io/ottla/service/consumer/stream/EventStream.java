@@ -1,6 +1,5 @@
 package io.ottla.service.consumer.stream;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollResult.Skipped;
@@ -45,7 +44,7 @@ public interface EventStream extends AutoCloseable {
    * caller must already have sent the previous chunk to the client. Transient failures such as
    * leader changes are retried internally; a returned error terminates the stream.
    */
-  ServiceResult<Chunk> next(Duration maxWait) throws InterruptedException;
+  Chunk next(Duration maxWait) throws InterruptedException;
 
   /** Returns whether the stream is bounded and has delivered all its events. */
   default boolean isComplete() {

@@ -81,20 +81,21 @@ final class PartitionStream implements EventStream {
   }
 
   @Override
-  public ServiceResult<Chunk> next(Duration maxWait) throws InterruptedException {
+  public Chunk next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
     if (shouldLinger) {
       linger.await(lastChunkNanos);
     }
     while (true) {
       Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
-      switch (tailer.next(lostOffset.isPresent() ? Duration.ZERO : remaining)) {
+      switch (ServiceResult.of(
+          () -> tailer.next(lostOffset.isPresent() ? Duration.ZERO : remaining))) {
         case ServiceResult.Ok<FetchResult>(FetchResult result) -> {
           if (lostOffset.isPresent()) {
             // The result only tells where the stream starts again.
-            return ServiceResult.ok(skipTo(result.startOffset()));
+            return skipTo(result.startOffset());
           }
-          return ServiceResult.ok(toChunk(result));
+          return toChunk(result);
         }
         case ServiceResult.Rejected<FetchResult>(ServiceError error)
             when isResumed && error.code() == ErrorCode.OFFSET_BEYOND_END ->
@@ -102,14 +103,14 @@ final class PartitionStream implements EventStream {
         case ServiceResult.Rejected<FetchResult>(ServiceError error) -> {
           for (ErrorDetail detail : error.attributes()) {
             if (detail instanceof ErrorDetail.StartOffset(long startOffset)) {
-              return ServiceResult.ok(skipTo(startOffset));
+              return skipTo(startOffset);
             }
           }
           if (!error.code().retriable()) {
-            return ServiceResult.rejected(error);
+            throw error.exception();
           }
           if (cancelled || !remaining.isPositive()) {
-            return ServiceResult.ok(emptyChunk);
+            return emptyChunk;
           }
           tailer.backOff();
         }

@@ -1,5 +1,6 @@
 package io.ottla.service.consumer.stream;
 
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
@@ -233,9 +234,13 @@ final class StreamAutoCommitter {
       var request =
           new GroupRequest.CommitCursor(
               consumerRef.consumer().group(), consumerRef.memberId(), cursor);
-      runtime.decide(
-          context ->
-              context.http().commit(request, context.topics(), context.bounds(), context.nowMs()));
+      ServiceResult.of(
+          () ->
+              runtime.decide(
+                  context ->
+                      context
+                          .http()
+                          .commit(request, context.topics(), context.bounds(), context.nowMs())));
     }
   }
 }

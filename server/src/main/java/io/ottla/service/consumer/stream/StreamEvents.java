@@ -64,38 +64,37 @@ public final class StreamEvents {
    * Opens a consumer stream. The request's limits apply to each chunk. If only the cursor names the
    * consumer, and that no longer exists, the stream continues with a new one.
    */
-  public ServiceResult<EventStream> open(PollRequest request) {
+  public EventStream open(PollRequest request) {
     Optional<Cursor> cursor = request.cursor().flatMap(Cursor::decode);
-    ServiceResult<EventStream> result = open(request, cursor);
+    ServiceResult<EventStream> result = ServiceResult.of(() -> open(request, cursor));
     boolean mayCreateConsumer =
         cursor.isPresent() && request.consumerId().isEmpty() && request.topic().isPresent();
-    return mayCreateConsumer
-            && result instanceof ServiceResult.Rejected<EventStream>(ServiceError error)
-            && error.code() == ErrorCode.CONSUMER_NOT_FOUND
-        ? open(request.withoutCursor(), cursor)
-        : result;
+    if (mayCreateConsumer
+        && result instanceof ServiceResult.Rejected<EventStream>(ServiceError error)
+        && error.code() == ErrorCode.CONSUMER_NOT_FOUND) {
+      return open(request.withoutCursor(), cursor);
+    }
+    return result.orThrow();
   }
 
-  private ServiceResult<EventStream> open(PollRequest request, Optional<Cursor> clientCursor) {
+  private EventStream open(PollRequest request, Optional<Cursor> clientCursor) {
     return pollResolver.withConsumer(
         request,
         resolved -> {
           CoordinatorRuntime runtime =
               coordinators.runtimeFor(
                   resolved.consumerRef().cluster(), resolved.consumerRef().consumer().group());
-          return ConsumerStream.open(resolved, runtime, batchReader, request.limits(), linger)
-              .then(
-                  stream -> {
-                    clientCursor.ifPresent(stream::reportLostPositions);
-                    return ServiceResult.ok(stream);
-                  });
+          ConsumerStream stream =
+              ConsumerStream.open(resolved, runtime, batchReader, request.limits(), linger);
+          clientCursor.ifPresent(stream::reportLostPositions);
+          return stream;
         });
   }
 
   /** Opens a partition stream. The request's limits apply to each chunk. */
-  public ServiceResult<EventStream> open(FetchRequest request) {
-    return PartitionTailer.openForStream(readResolver, request, batchReader)
-        .then(tailer -> ServiceResult.ok(new PartitionStream(tailer, request, linger)));
+  public EventStream open(FetchRequest request) {
+    PartitionTailer tailer = PartitionTailer.openForStream(readResolver, request, batchReader);
+    return new PartitionStream(tailer, request, linger);
   }
 
   /** Opens a topic stream, which takes ownership of the tailer. */

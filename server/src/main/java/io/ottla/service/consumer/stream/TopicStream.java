@@ -40,17 +40,17 @@ final class TopicStream implements EventStream {
   }
 
   @Override
-  public ServiceResult<Chunk> next(Duration maxWait) throws InterruptedException {
+  public Chunk next(Duration maxWait) throws InterruptedException {
     if (shouldLinger) {
       linger.await(lastChunkNanos);
     }
-    ServiceResult<TopicEvents> result = tailer.next(maxWait);
+    ServiceResult<TopicEvents> result = ServiceResult.of(() -> tailer.next(maxWait));
     if (result instanceof ServiceResult.Rejected<TopicEvents>(var error)
         && error.code().retriable()) {
       Thread.sleep(RETRY_BACKOFF);
-      return ServiceResult.ok(new Chunk(List.of(), new FixedIds(new byte[0]), List.of()));
+      return new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
     }
-    return result.map(this::toChunk);
+    return toChunk(result.orThrow());
   }
 
   private Chunk toChunk(TopicEvents events) {

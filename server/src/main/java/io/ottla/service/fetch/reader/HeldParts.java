@@ -3,7 +3,6 @@ package io.ottla.service.fetch.reader;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import java.time.Duration;
 import java.util.function.Supplier;
 
@@ -24,13 +23,14 @@ public final class HeldParts {
    * Runs a read that holds one part at a time, or returns {@code OVERLOADED} if it cannot start
    * within 30 seconds. Not reentrant.
    */
-  public static <T> ServiceResult<T> call(Supplier<ServiceResult<T>> read) {
+  public static <T> T call(Supplier<T> read) {
     try (var permit = PERMITS.tryAcquire(TIMEOUT).orElse(null)) {
-      return permit == null
-          ? ServiceResult.rejected(
-              ServiceError.of(ErrorCode.OVERLOADED, "too many requests are examining events")
-                  .retrySoon())
-          : read.get();
+      if (permit == null) {
+        throw ServiceError.of(ErrorCode.OVERLOADED, "too many requests are examining events")
+            .retrySoon()
+            .exception();
+      }
+      return read.get();
     }
   }
 }

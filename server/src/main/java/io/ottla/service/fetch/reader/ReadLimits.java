@@ -1,10 +1,8 @@
 package io.ottla.service.fetch.reader;
 
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.QuotaTracker;
 import java.time.Duration;
 
@@ -68,13 +66,13 @@ public record ReadLimits(
    *
    * @return a retriable error if there is not enough
    */
-  public ServiceResult<Done> reserveReaderMemory(long bytes) {
-    return readerMemory.tryEnsureLongLived(bytes - UNRESERVED_READER_BYTES)
-        ? ServiceResult.ok(Done.DONE)
-        : ServiceResult.rejected(
-            ServiceError.of(
-                    ErrorCode.OVERLOADED,
-                    "the memory for the filters and positions of waiting readers is exhausted")
-                .retrySoon());
+  public void reserveReaderMemory(long bytes) {
+    if (!readerMemory.tryEnsureLongLived(bytes - UNRESERVED_READER_BYTES)) {
+      throw ServiceError.of(
+              ErrorCode.OVERLOADED,
+              "the memory for the filters and positions of waiting readers is exhausted")
+          .retrySoon()
+          .exception();
+    }
   }
 }

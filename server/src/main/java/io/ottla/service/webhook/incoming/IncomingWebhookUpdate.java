@@ -1,7 +1,6 @@
 package io.ottla.service.webhook.incoming;
 
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.IncomingWebhook.Encoding;
 import io.ottla.state.metadata.IncomingWebhook.Mapping;
@@ -37,7 +36,7 @@ public record IncomingWebhookUpdate(
   private static final int DEFAULT_PREVIOUS_SECRET_TTL_MS = 86_400_000;
 
   /** Returns a new webhook with these settings, or the first error. */
-  ServiceResult<IncomingWebhook> create(String name, long nowMs) {
+  IncomingWebhook create(String name, long nowMs) {
     if (!Names.isTopicName(name)) {
       return invalid("name", "must match " + Names.TOPIC_REGEX);
     }
@@ -70,7 +69,7 @@ public record IncomingWebhookUpdate(
   /**
    * Returns the webhook with these settings, or the first error. An error never quotes a secret.
    */
-  ServiceResult<IncomingWebhook> applyTo(IncomingWebhook webhook, long nowMs) {
+  IncomingWebhook applyTo(IncomingWebhook webhook, long nowMs) {
     Verification method = webhook.verification();
     if (verification.orElse(method) != method) {
       return invalid("verification", "cannot be changed; it is " + method.text());
@@ -90,18 +89,16 @@ public record IncomingWebhookUpdate(
     if (violation.isPresent()) {
       return invalid("secret", violation.get());
     }
-    return rotate(webhook.secrets(), nowMs)
-        .map(
-            secrets ->
-                new IncomingWebhook(
-                    webhook.id(),
-                    webhook.name(),
-                    topic.orElse(webhook.topic()),
-                    method,
-                    webhook.signature().map(this::applyTo),
-                    secrets,
-                    toleranceMs.orElse(webhook.toleranceMs()),
-                    mapping.apply(webhook.mapping())));
+    Secrets secrets = rotate(webhook.secrets(), nowMs);
+    return new IncomingWebhook(
+        webhook.id(),
+        webhook.name(),
+        topic.orElse(webhook.topic()),
+        method,
+        webhook.signature().map(this::applyTo),
+        secrets,
+        toleranceMs.orElse(webhook.toleranceMs()),
+        mapping.apply(webhook.mapping()));
   }
 
   private SignatureFormat applyTo(SignatureFormat format) {
@@ -110,24 +107,24 @@ public record IncomingWebhookUpdate(
   }
 
   /** Invariants: a repeated rotation keeps both secrets, and an expired secret stays invalid. */
-  private ServiceResult<Secrets> rotate(Secrets secrets, long nowMs) {
+  private Secrets rotate(Secrets secrets, long nowMs) {
     String current = secret.orElse(secrets.current());
     boolean isNew = !current.equals(secrets.current());
     if (!isNew && previousSecretTtlMs.isEmpty()) {
-      return ServiceResult.ok(secrets);
+      return secrets;
     }
     int ttlMs = previousSecretTtlMs.orElse(DEFAULT_PREVIOUS_SECRET_TTL_MS);
     if (ttlMs == 0) {
-      return ServiceResult.ok(Secrets.of(current));
+      return Secrets.of(current);
     }
     Optional<String> previous = isNew ? Optional.of(secrets.current()) : secrets.previousAt(nowMs);
     return previous.isPresent()
-        ? ServiceResult.ok(new Secrets(current, previous, nowMs + ttlMs))
+        ? new Secrets(current, previous, nowMs + ttlMs)
         : invalid("previous_secret_ttl_ms", "does not apply, because no previous secret is valid");
   }
 
-  private static <T> ServiceResult<T> invalid(String field, String rule) {
-    return ServiceResult.rejected(ServiceError.invalid(field, "\"" + field + "\" " + rule));
+  private static <T> T invalid(String field, String rule) {
+    throw ServiceError.invalid(field, "\"" + field + "\" " + rule).exception();
   }
 
   /** Omits the secret. */

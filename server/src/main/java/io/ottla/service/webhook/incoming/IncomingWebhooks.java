@@ -7,9 +7,9 @@ import io.ottla.cluster.api.AuthorizedTopicResolver;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -63,20 +63,19 @@ public final class IncomingWebhooks {
   }
 
   /** Lists the webhooks whose topics the principal may describe, in one cluster or in all. */
-  public ServiceResult<List<WebhookRef>> list(
-      Permissions permissions, Optional<String> clusterName) {
+  public List<WebhookRef> list(Permissions permissions, Optional<String> clusterName) {
     var authorized =
         new AuthorizedTopicResolver(resolver, new AuthorizationContext(permissions, DESCRIBE));
     ServiceResult<List<ServingCluster>> clusters =
         clusterName.isEmpty()
             ? ServiceResult.ok(authorized.clusters())
-            : authorized.cluster(clusterName).map(cluster -> List.of(cluster));
-    return clusters.map(
-        found ->
-            found.stream()
-                .flatMap(IncomingWebhooks::webhooksOf)
-                .filter(ref -> isVisible(permissions, ref))
-                .toList());
+            : ServiceResult.of(() -> authorized.cluster(clusterName))
+                .map(cluster -> List.of(cluster));
+    List<ServingCluster> found = clusters.orThrow();
+    return found.stream()
+        .flatMap(IncomingWebhooks::webhooksOf)
+        .filter(ref -> isVisible(permissions, ref))
+        .toList();
   }
 
   private static Stream<WebhookRef> webhooksOf(ServingCluster cluster) {
@@ -94,11 +93,10 @@ public final class IncomingWebhooks {
    * principal may not describe is reported as missing. No error names a cluster or a topic, because
    * anonymous senders receive them.
    */
-  public ServiceResult<WebhookRef> find(
-      Permissions permissions, Optional<String> clusterName, String name) {
+  public WebhookRef find(Permissions permissions, Optional<String> clusterName, String name) {
     var authorized =
         new AuthorizedTopicResolver(resolver, new AuthorizationContext(permissions, DESCRIBE));
-    return switch (authorized.cluster(clusterName)) {
+    return switch (ServiceResult.of(() -> authorized.cluster(clusterName))) {
       case ServiceResult.Ok<ServingCluster>(ServingCluster cluster) ->
           find(permissions, cluster, name);
       case ServiceResult.Rejected<ServingCluster>(ServiceError error) ->
@@ -113,169 +111,166 @@ public final class IncomingWebhooks {
    * because a node that is cut off from the metadata leader can still publish. Waits a few seconds
    * for an election, and then fails with {@code NO_LEADER}.
    */
-  public static ServiceResult<WebhookRef> confirm(WebhookRef cached) {
+  public static WebhookRef confirm(WebhookRef cached) {
     ServingCluster cluster = cached.cluster();
     String name = cached.webhook().name();
     return LeaderRetry.call(
         cluster,
         () -> {
           if (!cluster.awaitCurrentView()) {
-            return ServiceResult.rejected(
+            throw new ServiceException(
                 ErrorCode.NO_LEADER, "this node cannot confirm that the secret is still valid");
           }
           return cluster
               .view()
               .incomingWebhook(name)
               .map(webhook -> ServiceResult.ok(new WebhookRef(cluster, webhook)))
-              .orElseGet(() -> notFound(name));
+              .orElseGet(() -> ServiceResult.of(() -> notFound(name)))
+              .orThrow();
         });
   }
 
-  private static ServiceResult<WebhookRef> find(
-      Permissions permissions, ServingCluster cluster, String name) {
+  private static WebhookRef find(Permissions permissions, ServingCluster cluster, String name) {
     Function<ClusterView, Optional<WebhookRef>> lookup =
         view ->
             view.incomingWebhook(name)
                 .map(webhook -> new WebhookRef(cluster, webhook))
                 .filter(ref -> isVisible(permissions, ref));
-    return cluster.canResolve(view -> lookup.apply(view).isPresent())
-        ? lookup.apply(cluster.view()).map(ServiceResult::ok).orElseGet(() -> notFound(name))
-        : notReady();
+    if (cluster.canResolve(view -> lookup.apply(view).isPresent())) {
+      return lookup
+          .apply(cluster.view())
+          .map(ServiceResult::ok)
+          .orElseGet(() -> ServiceResult.of(() -> notFound(name)))
+          .orThrow();
+    }
+    return notReady();
   }
 
   /** Returns the new or updated webhook that a view would have, or an error. Changes nothing. */
-  public ServiceResult<IncomingWebhook> preview(
-      ClusterView view, String name, IncomingWebhookUpdate update) {
+  public IncomingWebhook preview(ClusterView view, String name, IncomingWebhookUpdate update) {
     Optional<IncomingWebhook> before = view.incomingWebhook(name);
     ServiceResult<IncomingWebhook> after =
         before.isPresent()
-            ? update.applyTo(before.get(), clock.millis())
-            : update.create(name, clock.millis());
-    return after.then(webhook -> validateTopic(view, before, webhook));
+            ? ServiceResult.of(() -> update.applyTo(before.get(), clock.millis()))
+            : ServiceResult.of(() -> update.create(name, clock.millis()));
+    IncomingWebhook webhook = after.orThrow();
+    return validateTopic(view, before, webhook);
   }
 
-  private static ServiceResult<IncomingWebhook> validateTopic(
+  private static IncomingWebhook validateTopic(
       ClusterView view, Optional<IncomingWebhook> before, IncomingWebhook after) {
     String name = after.topic();
     if (Names.isInternal(name)) {
-      return ServiceResult.rejected(
-          ServiceError.of(ErrorCode.INTERNAL_TOPIC, "topic " + name + " cannot be written to")
-              .inField("topic"));
+      throw ServiceError.of(ErrorCode.INTERNAL_TOPIC, "topic " + name + " cannot be written to")
+          .inField("topic")
+          .exception();
     }
     // A secret can be revoked even while the topic is deleted.
     boolean isUnchanged = before.isPresent() && before.get().topic().equals(name);
-    return isUnchanged || view.topic(name).isPresent()
-        ? ServiceResult.ok(after)
-        : ServiceResult.rejected(
-            ServiceError.of(
-                    ErrorCode.TOPIC_NOT_FOUND,
-                    "topic " + ServiceError.abbreviate(name) + " does not exist")
-                .inField("topic"));
+    if (!isUnchanged && view.topic(name).isEmpty()) {
+      throw ServiceError.of(
+              ErrorCode.TOPIC_NOT_FOUND,
+              "topic " + ServiceError.abbreviate(name) + " does not exist")
+          .inField("topic")
+          .exception();
+    }
+    return after;
   }
 
   /**
    * Creates a webhook in the named cluster, or else in the default cluster. The update must have a
    * topic.
    */
-  public ServiceResult<WebhookRef> create(
+  public WebhookRef create(
       Optional<String> clusterName, String name, IncomingWebhookUpdate update) {
     var audit = AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_CREATE, name).in(clusterName);
-    return audit.end(
-        resolver
-            .cluster(clusterName)
-            .then(
-                cluster ->
-                    resolver.topic(Optional.of(cluster.name()), update.topic().orElseThrow()))
-            .then(
-                topic -> create(topic.cluster(), name, update, audit.in(topic.cluster().name()))));
+    return audit.call(
+        () -> {
+          ServingCluster cluster = resolver.cluster(clusterName);
+          TopicResolver.TopicRef topic =
+              resolver.topic(Optional.of(cluster.name()), update.topic().orElseThrow());
+          return create(topic.cluster(), name, update, audit.in(topic.cluster().name()));
+        });
   }
 
-  private ServiceResult<WebhookRef> create(
+  private WebhookRef create(
       ServingCluster cluster, String name, IncomingWebhookUpdate update, AuditedOperation audit) {
     ClusterView view = cluster.view();
-    return view.incomingWebhook(name).isPresent()
-        ? ServiceResult.rejected(
-            ErrorCode.INCOMING_WEBHOOK_EXISTS, "incoming webhook " + name + " already exists")
-        : preview(view, name, update)
-            .then(
-                webhook ->
-                    store(
-                        cluster, view, webhook, audit, () -> create(cluster, name, update, audit)));
+    if (view.incomingWebhook(name).isPresent()) {
+      throw new ServiceException(
+          ErrorCode.INCOMING_WEBHOOK_EXISTS, "incoming webhook " + name + " already exists");
+    }
+    IncomingWebhook webhook = preview(view, name, update);
+    return store(cluster, view, webhook, audit, () -> create(cluster, name, update, audit));
   }
 
   /** Updates a webhook. After a concurrent change, the update is applied to the new definition. */
-  public ServiceResult<WebhookRef> alter(
-      ServingCluster cluster, String name, IncomingWebhookUpdate update) {
+  public WebhookRef alter(ServingCluster cluster, String name, IncomingWebhookUpdate update) {
     var audit =
         AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_ALTER, name).in(cluster.name());
-    return audit.end(alter(cluster, name, update, audit));
+    return audit.call(() -> alter(cluster, name, update, audit));
   }
 
-  private ServiceResult<WebhookRef> alter(
+  private WebhookRef alter(
       ServingCluster cluster, String name, IncomingWebhookUpdate update, AuditedOperation audit) {
     ClusterView view = cluster.view();
-    return view.incomingWebhook(name).isEmpty()
-        ? notFound(name)
-        : preview(view, name, update)
-            .then(
-                webhook ->
-                    store(
-                        cluster, view, webhook, audit, () -> alter(cluster, name, update, audit)));
+    if (view.incomingWebhook(name).isEmpty()) {
+      return notFound(name);
+    }
+    IncomingWebhook webhook = preview(view, name, update);
+    return store(cluster, view, webhook, audit, () -> alter(cluster, name, update, audit));
   }
 
   /** Deletes a webhook if it exists. Its topic is not affected. */
-  public ServiceResult<Done> delete(ServingCluster cluster, String name) {
+  public void delete(ServingCluster cluster, String name) {
     var audit =
         AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_DELETE, name).in(cluster.name());
-    return audit.end(remove(cluster, name));
+    audit.run(() -> remove(cluster, name));
   }
 
-  private static ServiceResult<Done> remove(ServingCluster cluster, String name) {
-    return compareAndSet(cluster, cluster.view(), name, Optional.empty())
-        .then(succeeded -> succeeded ? ServiceResult.ok(Done.DONE) : remove(cluster, name));
+  private static void remove(ServingCluster cluster, String name) {
+    Boolean succeeded = compareAndSet(cluster, cluster.view(), name, Optional.empty());
+    if (!succeeded) {
+      remove(cluster, name);
+    }
   }
 
-  private static ServiceResult<WebhookRef> store(
+  private static WebhookRef store(
       ServingCluster cluster,
       ClusterView view,
       IncomingWebhook webhook,
       AuditedOperation audit,
-      Supplier<ServiceResult<WebhookRef>> retry) {
+      Supplier<WebhookRef> retry) {
     Optional<IncomingWebhook> before = view.incomingWebhook(webhook.name());
     ResourceChange.ofIncomingWebhook(before, webhook).newValues().forEach(audit::with);
     long previousExpiresAtMs = webhook.secrets().previousExpiresAtMs();
     if (before.isPresent() && before.get().secrets().previousExpiresAtMs() != previousExpiresAtMs) {
       audit.with("previous_secret_expires_at_ms", previousExpiresAtMs);
     }
-    return compareAndSet(cluster, view, webhook.name(), Optional.of(webhook))
-        .then(
-            succeeded ->
-                succeeded ? ServiceResult.ok(new WebhookRef(cluster, webhook)) : retry.get());
+    Boolean succeeded = compareAndSet(cluster, view, webhook.name(), Optional.of(webhook));
+    return succeeded ? new WebhookRef(cluster, webhook) : retry.get();
   }
 
   /** Replaces a webhook, unless it has changed since {@code view}. */
-  private static ServiceResult<Boolean> compareAndSet(
+  private static Boolean compareAndSet(
       ServingCluster cluster,
       ClusterView view,
       String name,
       Optional<IncomingWebhook> replacement) {
     var command =
         new MetadataCommand.ReplaceIncomingWebhook(name, view.incomingWebhook(name), replacement);
-    return cluster
-        .submit(command, TIMEOUT)
-        .then(
-            result ->
-                result instanceof MetadataResult.IncomingWebhookReplaced(boolean succeeded)
-                    ? ServiceResult.ok(succeeded)
-                    : notReady());
+    MetadataResult result = cluster.submit(command, TIMEOUT);
+    return result instanceof MetadataResult.IncomingWebhookReplaced(boolean succeeded)
+        ? succeeded
+        : notReady();
   }
 
-  private static <T> ServiceResult<T> notReady() {
-    return ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster's metadata is not available");
+  private static <T> T notReady() {
+    throw new ServiceException(ErrorCode.NOT_READY, "the cluster's metadata is not available");
   }
 
-  private static <T> ServiceResult<T> notFound(String name) {
-    return ServiceResult.rejected(
+  private static <T> T notFound(String name) {
+    throw new ServiceException(
         ErrorCode.INCOMING_WEBHOOK_NOT_FOUND,
         "incoming webhook " + ServiceError.abbreviate(name) + " does not exist");
   }

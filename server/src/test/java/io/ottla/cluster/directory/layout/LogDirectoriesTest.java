@@ -3,6 +3,7 @@ package io.ottla.cluster.directory.layout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +21,9 @@ class LogDirectoriesTest {
   @ParameterizedTest
   @ValueSource(strings = {"node.json", "node.copy", "node.json.tmp", "a/recovery.json"})
   void rejectsReservedName(String path) {
-    assertThat(new LogDirectories(List.of(dataDirectory)).validate(path)).isPresent();
+    assertThat(
+            ServiceResult.errorOf(() -> new LogDirectories(List.of(dataDirectory)).validate(path)))
+        .isPresent();
   }
 
   @ParameterizedTest
@@ -52,7 +55,7 @@ class LogDirectoriesTest {
   void rejectsPathThatCouldEscapeDataDirectory(String unsafePath) {
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(directories.validate(unsafePath))
+    assertThat(ServiceResult.errorOf(() -> directories.validate(unsafePath)))
         .hasValueSatisfying(
             error ->
                 assertThat(error.attributes()).contains(new ErrorDetail.Field("log_directory")));
@@ -63,7 +66,7 @@ class LogDirectoriesTest {
   void acceptsRelativePathOfUpToFourSegments(String validPath) {
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(directories.validate(validPath)).isEmpty();
+    assertThat(ServiceResult.errorOf(() -> directories.validate(validPath))).isEmpty();
   }
 
   @Test
@@ -73,10 +76,10 @@ class LogDirectoriesTest {
     Files.createSymbolicLink(dataDirectory.resolve("real/inner"), elsewhere);
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(directories.validate("link")).isPresent();
-    assertThat(directories.validate("link/x")).isPresent();
-    assertThat(directories.validate("real/inner/x")).isPresent();
-    assertThat(directories.validate("real/other")).isEmpty();
+    assertThat(ServiceResult.errorOf(() -> directories.validate("link"))).isPresent();
+    assertThat(ServiceResult.errorOf(() -> directories.validate("link/x"))).isPresent();
+    assertThat(ServiceResult.errorOf(() -> directories.validate("real/inner/x"))).isPresent();
+    assertThat(ServiceResult.errorOf(() -> directories.validate("real/other"))).isEmpty();
   }
 
   @Test
@@ -85,7 +88,7 @@ class LogDirectoriesTest {
     Files.createSymbolicLink(second.resolve("c1"), elsewhere);
     var directories = new LogDirectories(List.of(dataDirectory, second));
 
-    assertThat(directories.validate("c1")).isPresent();
+    assertThat(ServiceResult.errorOf(() -> directories.validate("c1"))).isPresent();
   }
 
   @Test
@@ -101,7 +104,7 @@ class LogDirectoriesTest {
       for (int length = random.nextInt(12); length >= 0; length--) {
         name.append(alphabet.charAt(random.nextInt(alphabet.length())));
       }
-      if (directories.validate(name.toString()).isEmpty()) {
+      if (ServiceResult.errorOf(() -> directories.validate(name.toString())).isEmpty()) {
         accepted++;
         Path path = directories.clusterDirectories(name.toString()).getFirst();
         assertThat(path.normalize()).as("seed %d", seed).startsWithRaw(dataDirectory);

@@ -10,7 +10,6 @@ import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollRequest;
 import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
@@ -28,33 +27,33 @@ class GetEventsTest {
   /** Fails every read with the given error code. */
   private record FailingReads(ErrorCode code) implements GetEvents.EventReader {
     @Override
-    public ServiceResult<FetchResult> fetch(FetchRequest request) {
-      return ServiceResult.rejected(code, "injected error");
+    public FetchResult fetch(FetchRequest request) {
+      throw new ServiceException(code, "injected error");
     }
 
     @Override
-    public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
-      return ServiceResult.rejected(code, "injected error");
+    public PollResult poll(PollRequest request, WaitingClient client) {
+      throw new ServiceException(code, "injected error");
     }
 
     @Override
-    public ServiceResult<TopicEvents> poll(TopicRequest request) {
-      return ServiceResult.rejected(code, "injected error");
+    public TopicEvents poll(TopicRequest request) {
+      throw new ServiceException(code, "injected error");
     }
 
     @Override
-    public ServiceResult<EventStream> stream(TopicRequest request) {
-      return ServiceResult.rejected(code, "injected error");
+    public EventStream stream(TopicRequest request) {
+      throw new ServiceException(code, "injected error");
     }
 
     @Override
-    public ServiceResult<EventStream> stream(FetchRequest request) {
-      return ServiceResult.rejected(code, "injected error");
+    public EventStream stream(FetchRequest request) {
+      throw new ServiceException(code, "injected error");
     }
 
     @Override
-    public ServiceResult<EventStream> stream(PollRequest request) {
-      return ServiceResult.rejected(code, "injected error");
+    public EventStream stream(PollRequest request) {
+      throw new ServiceException(code, "injected error");
     }
   }
 

@@ -48,7 +48,7 @@ class PostEventsTest {
     return new PostEvents(
         (_, request) -> {
           requests.add(request);
-          return result;
+          return result.orThrow();
         });
   }
 
@@ -56,7 +56,7 @@ class PostEventsTest {
     return new PostEventBytes(
         (_, request) -> {
           requests.add(request);
-          return result;
+          return result.orThrow();
         });
   }
 

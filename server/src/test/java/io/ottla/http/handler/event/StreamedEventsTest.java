@@ -4,8 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.http.server.StreamBodyCapture;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.stream.EventStream;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
@@ -40,7 +39,7 @@ class StreamedEventsTest {
     public void attachReader(StreamReader reader) {}
 
     @Override
-    public ServiceResult<Chunk> next(Duration maxWait) {
+    public Chunk next(Duration maxWait) {
       EventIds ids =
           new EventIds() {
             @Override
@@ -53,9 +52,10 @@ class StreamedEventsTest {
               throw new IllegalStateException("there are no events");
             }
           };
-      return emptyPolls-- > 0
-          ? ServiceResult.ok(new Chunk(List.of(), ids, List.of()))
-          : ServiceResult.rejected(ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "gone"));
+      if (emptyPolls-- <= 0) {
+        throw new ServiceException(ErrorCode.TOPIC_NOT_FOUND, "gone");
+      }
+      return new Chunk(List.of(), ids, List.of());
     }
 
     @Override

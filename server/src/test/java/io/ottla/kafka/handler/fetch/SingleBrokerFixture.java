@@ -74,21 +74,20 @@ public final class SingleBrokerFixture implements AutoCloseable {
                 directory),
             Optional::empty);
     services = TestServices.start(deployment);
-    unwrap(
-        services
-            .clusters()
-            .create(
-                new Clusters.NewCluster(
-                    "c1",
-                    OptionalInt.of(1),
-                    Optional.empty(),
-                    OptionalInt.empty(),
-                    OptionalDouble.empty(),
-                    OptionalInt.of(KafkaPorts.NONE))));
+    services
+        .clusters()
+        .create(
+            new Clusters.NewCluster(
+                "c1",
+                OptionalInt.of(1),
+                Optional.empty(),
+                OptionalInt.empty(),
+                OptionalDouble.empty(),
+                OptionalInt.of(KafkaPorts.NONE)));
   }
 
   public ServingCluster cluster() {
-    return unwrap(deployment.cluster(Optional.of("c1")));
+    return deployment.cluster(Optional.of("c1"));
   }
 
   public Deployment deployment() {
@@ -105,7 +104,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
     server = TestKafkaServers.start(services, autoCreateTopics);
     ports = BrokerPorts.start(deployment, server::listen);
     // A cluster that has a port before there is a listener would wait for it to be bound.
-    unwrap(services.clusters().alter("c1", OptionalInt.of(KafkaPorts.ANY)));
+    services.clusters().alter("c1", OptionalInt.of(KafkaPorts.ANY));
     BrokerEndpoint endpoint =
         Awaitility.await()
             .until(() -> cluster().endpoints().getFirst(), broker -> broker.port().isPresent());
@@ -117,24 +116,23 @@ public final class SingleBrokerFixture implements AutoCloseable {
   }
 
   public Topic createTopic(String name, int partitions, CleanupPolicy cleanup) {
-    unwrap(
-        services
-            .topics()
-            .create(
-                TopicRequest.of(
-                    Optional.empty(),
-                    name,
-                    OptionalInt.of(partitions),
-                    config ->
-                        config
-                            .withSegmentBytes(SEGMENT_BYTES)
-                            .withCompression(Compression.NONE)
-                            .withCleanupPolicy(cleanup))));
+    services
+        .topics()
+        .create(
+            TopicRequest.of(
+                Optional.empty(),
+                name,
+                OptionalInt.of(partitions),
+                config ->
+                    config
+                        .withSegmentBytes(SEGMENT_BYTES)
+                        .withCompression(Compression.NONE)
+                        .withCleanupPolicy(cleanup)));
     return cluster().view().topic(name).orElseThrow();
   }
 
   public void deleteTopic(String name) {
-    unwrap(services.topics().delete(Optional.empty(), name));
+    services.topics().delete(Optional.empty(), name);
   }
 
   /** Appends one batch with one event per timestamp. All events have the same key. */

@@ -44,17 +44,16 @@ final class GroupClusterFixture implements AutoCloseable {
     services = TestServices.start(deployment);
     server = TestKafkaServers.start(services, /* autoCreateTopics= */ false);
     ports = BrokerPorts.start(deployment, server::listen);
-    unwrap(
-        services
-            .clusters()
-            .create(
-                new Clusters.NewCluster(
-                    "c1",
-                    OptionalInt.of(brokers),
-                    Optional.empty(),
-                    OptionalInt.empty(),
-                    OptionalDouble.empty(),
-                    OptionalInt.of(KafkaPorts.ANY))));
+    services
+        .clusters()
+        .create(
+            new Clusters.NewCluster(
+                "c1",
+                OptionalInt.of(brokers),
+                Optional.empty(),
+                OptionalInt.empty(),
+                OptionalDouble.empty(),
+                OptionalInt.of(KafkaPorts.ANY)));
   }
 
   ServingCluster cluster() {
@@ -74,12 +73,10 @@ final class GroupClusterFixture implements AutoCloseable {
   }
 
   void createTopic(String name, int partitions) {
-    unwrap(
-        services
-            .topics()
-            .create(
-                TopicRequest.of(
-                    Optional.empty(), name, OptionalInt.of(partitions), config -> config)));
+    services
+        .topics()
+        .create(
+            TopicRequest.of(Optional.empty(), name, OptionalInt.of(partitions), config -> config));
   }
 
   /**
@@ -112,8 +109,8 @@ final class GroupClusterFixture implements AutoCloseable {
             .leadership();
     if (leader.isPresent()) {
       int broker = leader.get().brokerId();
-      unwrap(services.clusters().stopBroker("c1", broker, StopMode.CRASH));
-      unwrap(services.clusters().startBroker("c1", broker));
+      services.clusters().stopBroker("c1", broker, StopMode.CRASH);
+      services.clusters().startBroker("c1", broker);
     }
   }
 

@@ -176,7 +176,10 @@ class JavaConsumerGroupTest {
     }
 
     assertThat(
-            unwrap(fixture.services.groupOffsets(Permissions.ALL).fetch(fixture.cluster(), "drops"))
+            fixture
+                .services
+                .groupOffsets(Permissions.ALL)
+                .fetch(fixture.cluster(), "drops")
                 .values())
         .map(CommittedOffset::offset)
         .containsExactly(10L, 10L, 10L, 10L);
@@ -250,21 +253,24 @@ class JavaConsumerGroupTest {
     for (long offset : new long[] {7, -1, -2}) {
       var commits = List.of(new GroupOffsets.KafkaCommit(partition, offset, -1, ""));
       var request = new GroupOffsets.KafkaCommitRequest("negative", nonMember, -1, commits);
-      assertThat(unwrap(offsets.commit(fixture.cluster(), request)).errors())
+      assertThat(offsets.commit(fixture.cluster(), request).errors())
           .containsExactly(Optional.empty());
-      assertThat(unwrap(offsets.fetch(fixture.cluster(), "negative")).get(partition).offset())
+      assertThat(offsets.fetch(fixture.cluster(), "negative").get(partition).offset())
           .isEqualTo(offset);
     }
 
     var offsetsRequest = new OffsetsRequest.OfGroup(Optional.empty(), "negative", Optional.of("t"));
     var progress =
-        unwrap(fixture.services.describeOffsets(Permissions.ALL).describe(offsetsRequest))
+        fixture
+            .services
+            .describeOffsets(Permissions.ALL)
+            .describe(offsetsRequest)
             .partitions()
             .getFirst();
     assertThat(progress.committed()).isEmpty();
     assertThat(progress.lag()).isEqualTo(EVENTS_PER_PARTITION);
-    unwrap(offsets.deleteOffsets(fixture.cluster(), "negative", List.of(partition)));
-    assertThat(unwrap(offsets.fetch(fixture.cluster(), "negative"))).isEmpty();
+    offsets.deleteOffsets(fixture.cluster(), "negative", List.of(partition));
+    assertThat(offsets.fetch(fixture.cluster(), "negative")).isEmpty();
   }
 
   @Test
@@ -300,7 +306,7 @@ class JavaConsumerGroupTest {
               Optional.empty(),
               ConsumerRequest.ResolvedPattern.NONE,
               Optional.of(Set.of()));
-      unwrap(fixture.services.groupMembership(Permissions.ALL).heartbeat(fixture.cluster(), join));
+      fixture.services.groupMembership(Permissions.ALL).heartbeat(fixture.cluster(), join);
 
       assertThat(describe(admin, "reconciling").groupState()).isEqualTo(GroupState.RECONCILING);
       var reconciling = new ListGroupsOptions().inGroupStates(Set.of(GroupState.RECONCILING));
@@ -370,18 +376,17 @@ class JavaConsumerGroupTest {
   void httpAndKafkaConsumersUseSameCommitsButCannotMixInOneGroup() {
     long httpConsumerId = unwrap(createHttpConsumer("both")).consumerId();
     var commit = new PartitionOffset(Optional.of("t"), 0, 18, Optional.empty());
-    unwrap(
-        fixture
-            .services
-            .commitOffsets(Permissions.ALL)
-            .commit(new CommitRequest.Offsets(httpConsumerId, List.of(commit))));
+    fixture
+        .services
+        .commitOffsets(Permissions.ALL)
+        .commit(new CommitRequest.Offsets(httpConsumerId, List.of(commit)));
 
     try (var consumer = consumer("both", Map.of())) {
       consumer.subscribe(List.of("t"));
       assertThatThrownBy(() -> pollUntil(() -> false, consumer))
           .isInstanceOf(InconsistentGroupProtocolException.class);
     }
-    unwrap(fixture.services.consumers(Permissions.ALL).delete(httpConsumerId));
+    fixture.services.consumers(Permissions.ALL).delete(httpConsumerId);
     try (var consumer = consumer("both", Map.of())) {
       consumer.subscribe(List.of("t"));
       assertThat(read(consumer, PARTITIONS * EVENTS_PER_PARTITION - 18)).isNotEmpty();
@@ -397,23 +402,24 @@ class JavaConsumerGroupTest {
     var settings =
         new ConsumerSettings(
             List.of("t"), new StartFrom.Earliest(), SESSION_TIMEOUT_MS, false, Optional.empty());
-    return fixture
-        .services
-        .consumers(Permissions.ALL)
-        .create(
-            new Consumers.NewConsumer(
-                Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN));
+    return ServiceResult.of(
+        () ->
+            fixture
+                .services
+                .consumers(Permissions.ALL)
+                .create(
+                    new Consumers.NewConsumer(
+                        Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN)));
   }
 
   @Test
   void adminClientDescribesResetsAndDeletesHttpConsumerGroup() throws Exception {
     long id = unwrap(createHttpConsumer("tools")).consumerId();
     var commit = new PartitionOffset(Optional.of("t"), 0, 18, Optional.of("note"));
-    unwrap(
-        fixture
-            .services
-            .commitOffsets(Permissions.ALL)
-            .commit(new CommitRequest.Offsets(id, List.of(commit))));
+    fixture
+        .services
+        .commitOffsets(Permissions.ALL)
+        .commit(new CommitRequest.Offsets(id, List.of(commit)));
     TopicPartition partition = new TopicPartition("t", 0);
     try (Admin admin = admin()) {
       assertThat(admin.listGroups().all().get()).anyMatch(group -> group.groupId().equals("tools"));
@@ -433,21 +439,18 @@ class JavaConsumerGroupTest {
       assertThatThrownBy(() -> admin.deleteConsumerGroups(Set.of("tools")).all().get())
           .hasCauseInstanceOf(KafkaException.class);
 
-      unwrap(fixture.services.consumers(Permissions.ALL).delete(id));
+      fixture.services.consumers(Permissions.ALL).delete(id);
       admin.alterConsumerGroupOffsets("tools", reset).all().get();
       assertThat(
-              unwrap(
-                      fixture
-                          .services
-                          .groupOffsets(Permissions.ALL)
-                          .fetch(fixture.cluster(), "tools"))
+              fixture
+                  .services
+                  .groupOffsets(Permissions.ALL)
+                  .fetch(fixture.cluster(), "tools")
                   .values())
           .map(CommittedOffset::offset)
           .containsExactly(3L);
       admin.deleteConsumerGroupOffsets("tools", Set.of(partition)).all().get();
-      assertThat(
-              unwrap(
-                  fixture.services.groupOffsets(Permissions.ALL).fetch(fixture.cluster(), "tools")))
+      assertThat(fixture.services.groupOffsets(Permissions.ALL).fetch(fixture.cluster(), "tools"))
           .isEmpty();
       admin.deleteConsumerGroups(Set.of("tools")).all().get();
       assertThat(admin.listGroups().all().get())

@@ -11,7 +11,6 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.QueueOrder;
 import io.ottla.state.queue.QueueState.QueueCounts;
@@ -103,11 +102,10 @@ class ShareConsumersTest {
             false,
             Optional.of("value in [1, 3]"),
             0);
-    GroupClusterFixture.unwrap(
-        fixture
-            .services
-            .queues(Permissions.ALL, Action.MANAGE_QUEUE)
-            .createOrUpdate(fixture.cluster(), name, List.of(name), queue -> queue.with(settings)));
+    fixture
+        .services
+        .queues(Permissions.ALL, Action.MANAGE_QUEUE)
+        .createOrUpdate(fixture.cluster(), name, List.of(name), queue -> queue.with(settings));
     setGroupConfig("share.record.lock.duration.ms", "3600000");
     await().until(() -> counts().ready() == 2);
 
@@ -128,11 +126,10 @@ class ShareConsumersTest {
             false,
             Optional.empty(),
             1000);
-    GroupClusterFixture.unwrap(
-        fixture
-            .services
-            .queues(Permissions.ALL, Action.MANAGE_QUEUE)
-            .createOrUpdate(fixture.cluster(), name, List.of(name), queue -> queue.with(settings)));
+    fixture
+        .services
+        .queues(Permissions.ALL, Action.MANAGE_QUEUE)
+        .createOrUpdate(fixture.cluster(), name, List.of(name), queue -> queue.with(settings));
 
     try (var consumer = consumer()) {
       poll(consumer).forEach(record -> consumer.acknowledge(record, RENEW));
@@ -320,13 +317,12 @@ class ShareConsumersTest {
   }
 
   private QueueCounts counts() {
-    return GroupClusterFixture.unwrap(
-        fixture
-            .services
-            .queues(Permissions.ALL, Action.DESCRIBE)
-            .find(fixture.cluster(), name)
-            .then(ServedQueue::awaitReady)
-            .then(ServedQueue::counts));
+    return fixture
+        .services
+        .queues(Permissions.ALL, Action.DESCRIBE)
+        .find(fixture.cluster(), name)
+        .awaitReady()
+        .counts();
   }
 
   private KafkaShareConsumer<String, String> consumer() {

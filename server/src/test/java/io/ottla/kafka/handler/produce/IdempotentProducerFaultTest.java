@@ -146,24 +146,22 @@ class IdempotentProducerFaultTest {
     KafkaServer server =
         closeAfterTest(TestKafkaServers.start(services, /* autoCreateTopics= */ false));
     closeAfterTest(BrokerPorts.start(deployment, server::listen));
-    unwrap(
-        services
-            .clusters()
-            .create(
-                new Clusters.NewCluster(
-                    "c1",
-                    OptionalInt.of(BROKERS),
-                    Optional.empty(),
-                    OptionalInt.empty(),
-                    OptionalDouble.empty(),
-                    OptionalInt.of(0))));
-    unwrap(
-        services
-            .topics()
-            .create(
-                TopicRequest.of(
-                    Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config)));
-    ServingCluster cluster = unwrap(deployment.cluster(Optional.of("c1")));
+    services
+        .clusters()
+        .create(
+            new Clusters.NewCluster(
+                "c1",
+                OptionalInt.of(BROKERS),
+                Optional.empty(),
+                OptionalInt.empty(),
+                OptionalDouble.empty(),
+                OptionalInt.of(0)));
+    services
+        .topics()
+        .create(
+            TopicRequest.of(
+                Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config));
+    ServingCluster cluster = deployment.cluster(Optional.of("c1"));
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
       int port = endpoint.port().getAsInt();
       closeAfterTest(
@@ -210,9 +208,9 @@ class IdempotentProducerFaultTest {
               .until(() -> group.replication().leadership(), Optional::isPresent)
               .orElseThrow()
               .brokerId();
-      unwrap(services.clusters().stopBroker("c1", leader, StopMode.CRASH));
+      services.clusters().stopBroker("c1", leader, StopMode.CRASH);
       Awaitility.await().until(() -> group.replication().leadership().isPresent());
-      unwrap(services.clusters().startBroker("c1", leader));
+      services.clusters().startBroker("c1", leader);
     }
   }
 

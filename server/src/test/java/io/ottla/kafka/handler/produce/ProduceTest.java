@@ -325,7 +325,9 @@ class ProduceTest {
     assertThat(error(topic, copy(batch))).isEqualTo(Errors.NONE);
     var request =
         new Erasures.ErasureRequest(Optional.empty(), "erased", List.of(key), false, false);
-    assertThat(new Erasures(broker.deployment()).start(request).toOptional()).isPresent();
+    assertThat(
+            ServiceResult.of(() -> new Erasures(broker.deployment()).start(request)).toOptional())
+        .isPresent();
     await().until(() -> broker.cluster().view().erasures().runningIn(topic.id()).isEmpty());
 
     assertThat(send(9, topic, batch).baseOffset()).isZero();
@@ -338,10 +340,13 @@ class ProduceTest {
   void duplicateReturnsOriginalLogAppendTime() throws Exception {
     Topic topic = createTopic("timed");
     TopicConfig appendTimeConfig = topic.config().withTimestampType(TimestampType.LOG_APPEND_TIME);
-    broker
-        .cluster()
-        .submit(
-            new MetadataCommand.AlterTopic(topic.id(), appendTimeConfig, 1), HangTimeout.DURATION);
+    ServiceResult.of(
+        () ->
+            broker
+                .cluster()
+                .submit(
+                    new MetadataCommand.AlterTopic(topic.id(), appendTimeConfig, 1),
+                    HangTimeout.DURATION));
     Awaitility.await()
         .until(
             () ->
@@ -472,12 +477,14 @@ class ProduceTest {
   void compactedTopicReportsEachRecordWithoutKey() throws Exception {
     Topic topic = createTopic("keys");
     TopicConfig config = topic.config();
-    broker
-        .cluster()
-        .submit(
-            new MetadataCommand.AlterTopic(
-                topic.id(), config.withCleanupPolicy(CleanupPolicy.COMPACT), 1),
-            HangTimeout.DURATION);
+    ServiceResult.of(
+        () ->
+            broker
+                .cluster()
+                .submit(
+                    new MetadataCommand.AlterTopic(
+                        topic.id(), config.withCleanupPolicy(CleanupPolicy.COMPACT), 1),
+                    HangTimeout.DURATION));
     byte[] bytes = {1};
 
     PartitionProduceResponse response =
@@ -560,11 +567,13 @@ class ProduceTest {
     long first = initProducerId();
     assertThat(initProducerId()).isGreaterThan(first);
     ServiceResult<?> registered =
-        broker
-            .cluster()
-            .submit(
-                new MetadataCommand.RegisterProducer("http", Owner.ANONYMOUS),
-                HangTimeout.DURATION);
+        ServiceResult.of(
+            () ->
+                broker
+                    .cluster()
+                    .submit(
+                        new MetadataCommand.RegisterProducer("http", Owner.ANONYMOUS),
+                        HangTimeout.DURATION));
     assertThat(registered).isInstanceOf(ServiceResult.Ok.class);
     assertThat(broker.cluster().view().producers())
         .as("id after the reserved block")

@@ -58,17 +58,16 @@ final class AdminApiFixture implements AutoCloseable {
   AdminApiFixture(Path directory) throws IOException {
     deployment = Deployment.open(TestDeployment.config(directory), Optional::empty);
     services = TestServices.start(deployment);
-    unwrap(
-        services
-            .clusters()
-            .create(
-                new Clusters.NewCluster(
-                    CLUSTER_NAME,
-                    OptionalInt.of(3),
-                    Optional.empty(),
-                    OptionalInt.empty(),
-                    OptionalDouble.empty(),
-                    OptionalInt.empty())));
+    services
+        .clusters()
+        .create(
+            new Clusters.NewCluster(
+                CLUSTER_NAME,
+                OptionalInt.of(3),
+                Optional.empty(),
+                OptionalInt.empty(),
+                OptionalDouble.empty(),
+                OptionalInt.empty()));
   }
 
   /** Returns the wall-clock time that a journal entry would get now. */
@@ -77,7 +76,7 @@ final class AdminApiFixture implements AutoCloseable {
   }
 
   private ServingCluster cluster() {
-    return unwrap(deployment.cluster(Optional.of(CLUSTER_NAME)));
+    return deployment.cluster(Optional.of(CLUSTER_NAME));
   }
 
   Optional<Topic> topic(String name) {

@@ -15,12 +15,14 @@ public record TestRestores(RestoreBackup service) {
   public ServiceResult<JsonNode> cluster(
       BackupSelector selector, boolean takesOver, boolean isDrill, RestoreProgress listener) {
     var request = new RestoreBackup.ClusterRequest(takesOver, isDrill, false, false);
-    return awaitEnd(service.restoreCluster(selector, request, false, listener));
+    return awaitEnd(
+        ServiceResult.of(() -> service.restoreCluster(selector, request, false, listener)));
   }
 
   public ServiceResult<JsonNode> topics(
       BackupSelector selector, RestoreBackup.RestoreRequest request, RestoreProgress listener) {
-    return awaitEnd(service.restoreTopics(selector, request, false, listener));
+    return awaitEnd(
+        ServiceResult.of(() -> service.restoreTopics(selector, request, false, listener)));
   }
 
   private ServiceResult<JsonNode> awaitEnd(ServiceResult<RestoreStatus> started) {
@@ -32,8 +34,7 @@ public record TestRestores(RestoreBackup service) {
         await()
             .until(
                 () ->
-                    service
-                        .status(id.toString())
+                    ServiceResult.of(() -> service.status(id.toString()))
                         .toOptional()
                         .map(RestoreStatus::record)
                         .filter(RestoreRecord::hasEnded),

@@ -84,11 +84,15 @@ class SchemaPlannerTest {
         "a reference",
         MetadataCodec.encode(
             commit(
-                planner()
-                    .register(
-                        new Registration(
-                            "b", referrer, OptionalInt.empty(), OptionalInt.empty())))));
-    golden.add("a deletion", MetadataCodec.encode(commit(planner().deleteSubject("b", false))));
+                ServiceResult.of(
+                    () ->
+                        planner()
+                            .register(
+                                new Registration(
+                                    "b", referrer, OptionalInt.empty(), OptionalInt.empty()))))));
+    golden.add(
+        "a deletion",
+        MetadataCodec.encode(commit(ServiceResult.of(() -> planner().deleteSubject("b", false)))));
     golden.add("settings", MetadataCodec.encode(setLevel(Compatibility.FULL)));
     golden.add("the state in a checkpoint", metadata.capture().state());
 
@@ -166,24 +170,26 @@ class SchemaPlannerTest {
   void producerCannotChangeWhatATopicAcceptsEvenInARace() throws IOException {
     commit(register("t-value", "A"));
     var wider = new Registration("t-value", enumOf("AB"), OptionalInt.empty(), OptionalInt.empty());
-    var lateRegistration = commandOf(planner("produce:t").register(wider));
-    var lateDeletion = commandOf(planner().deleteSubject("t-value", false));
+    var lateRegistration = commandOf(ServiceResult.of(() -> planner("produce:t").register(wider)));
+    var lateDeletion = commandOf(ServiceResult.of(() -> planner().deleteSubject("t-value", false)));
 
     validate(SchemaValidation.FRAMED);
 
     assertThat(succeeds(lateRegistration)).isFalse();
     assertThat(succeeds(lateDeletion)).isFalse();
-    assertRejected(planner("produce:t").register(wider), ErrorCode.FORBIDDEN);
-    assertRejected(planner().deleteSubject("t-value", false), ErrorCode.SCHEMA_IN_USE);
-    commit(planner("register:t-*").register(wider));
-    commit(planner().deleteVersion("t-value", OptionalInt.empty(), false));
+    assertRejected(
+        ServiceResult.of(() -> planner("produce:t").register(wider)), ErrorCode.FORBIDDEN);
+    assertRejected(
+        ServiceResult.of(() -> planner().deleteSubject("t-value", false)), ErrorCode.SCHEMA_IN_USE);
+    commit(ServiceResult.of(() -> planner("register:t-*").register(wider)));
+    commit(ServiceResult.of(() -> planner().deleteVersion("t-value", OptionalInt.empty(), false)));
   }
 
   @Test
   void topicCannotBeginToValidateAfterItsSubjectBecameUnsuitable() throws IOException {
     commit(register("t-value", "A"));
     validate(SchemaValidation.PLAIN);
-    commit(planner().deleteSubject("t-value", false));
+    commit(ServiceResult.of(() -> planner().deleteSubject("t-value", false)));
     validate(SchemaValidation.FRAMED);
     TopicConfig config = TopicConfig.defaults(1).withSchemaValidation(SchemaValidation.FRAMED);
 
@@ -208,18 +214,23 @@ class SchemaPlannerTest {
           new SchemaDefinition(
               "AVRO", "[\"E\"]", List.of(new Reference("E", team, 1)), Optional.empty());
       commit(
-          planner()
-              .register(
-                  new Registration(
-                      team + "-value", referrer, OptionalInt.empty(), OptionalInt.empty())));
+          ServiceResult.of(
+              () ->
+                  planner()
+                      .register(
+                          new Registration(
+                              team + "-value",
+                              referrer,
+                              OptionalInt.empty(),
+                              OptionalInt.empty()))));
     }
-    commit(planner().deleteSubject("old-value", false));
-    commit(planner().deleteSubject("old", false));
+    commit(ServiceResult.of(() -> planner().deleteSubject("old-value", false)));
+    commit(ServiceResult.of(() -> planner().deleteSubject("old", false)));
 
     SchemaRegistry registry = metadata.view().schemas();
     SubjectVersion live = registry.subject("new-value").latest().orElseThrow();
     assertThat(registry.versionsOf(live.schemaId())).hasSize(2);
-    assertThat(SchemaQueries.schema(registry, live.schemaId()).toOptional())
+    assertThat(ServiceResult.of(() -> SchemaQueries.schema(registry, live.schemaId())).toOptional())
         .contains(live.schema());
   }
 
@@ -235,9 +246,12 @@ class SchemaPlannerTest {
     var definition = new SchemaDefinition("PROTOBUF", descriptor, List.of(), Optional.empty());
 
     assertThat(
-            planner()
-                .register(
-                    new Registration("s", definition, OptionalInt.empty(), OptionalInt.empty())))
+            ServiceResult.of(
+                () ->
+                    planner()
+                        .register(
+                            new Registration(
+                                "s", definition, OptionalInt.empty(), OptionalInt.empty()))))
         .asString()
         .contains("much larger than its descriptor");
   }
@@ -247,18 +261,21 @@ class SchemaPlannerTest {
     setLevel(Compatibility.NONE);
     commit(register("t-value", "A"));
     commit(
-        planner()
-            .register(
-                new Registration(
-                    "t-value",
-                    new SchemaDefinition("JSON", "{}", List.of(), Optional.empty()),
-                    OptionalInt.empty(),
-                    OptionalInt.empty())));
+        ServiceResult.of(
+            () ->
+                planner()
+                    .register(
+                        new Registration(
+                            "t-value",
+                            new SchemaDefinition("JSON", "{}", List.of(), Optional.empty()),
+                            OptionalInt.empty(),
+                            OptionalInt.empty()))));
     validate(SchemaValidation.PLAIN);
 
     assertRejected(register("t-value", "B"), ErrorCode.INVALID_SCHEMA);
     assertRejected(
-        planner().deleteVersion("t-value", OptionalInt.of(2), false), ErrorCode.SCHEMA_IN_USE);
+        ServiceResult.of(() -> planner().deleteVersion("t-value", OptionalInt.of(2), false)),
+        ErrorCode.SCHEMA_IN_USE);
     commit(register("t-key", "B"));
   }
 
@@ -272,13 +289,15 @@ class SchemaPlannerTest {
     assertThat(apply(commandOf(register("next", "A"))))
         .isInstanceOf(MetadataResult.OverLimit.class);
     commit(
-        planner("produce:t")
-            .register(
-                new Registration(
-                    "t-value", enumOf("A"), OptionalInt.empty(), OptionalInt.empty())));
+        ServiceResult.of(
+            () ->
+                planner("produce:t")
+                    .register(
+                        new Registration(
+                            "t-value", enumOf("A"), OptionalInt.empty(), OptionalInt.empty()))));
     for (String subject : List.of("s0", "s1")) {
-      commit(planner().deleteSubject(subject, false));
-      commit(planner().deleteSubject(subject, true));
+      commit(ServiceResult.of(() -> planner().deleteSubject(subject, false)));
+      commit(ServiceResult.of(() -> planner().deleteSubject(subject, true)));
     }
     commit(register("next", "A"));
   }
@@ -325,13 +344,18 @@ class SchemaPlannerTest {
       case 1 -> () -> importAs(subject, symbols, id, number);
       case 2, 3 ->
           () ->
-              planner()
-                  .register(
-                      new Registration(
-                          subject, referrer, OptionalInt.empty(), OptionalInt.empty()));
-      case 4 -> () -> planner().deleteVersion(subject, OptionalInt.of(number), flag);
-      case 5 -> () -> planner().deleteSubject(subject, flag);
-      default -> () -> planner().configure(subject, own -> own.with(level));
+              ServiceResult.of(
+                  () ->
+                      planner()
+                          .register(
+                              new Registration(
+                                  subject, referrer, OptionalInt.empty(), OptionalInt.empty())));
+      case 4 ->
+          () ->
+              ServiceResult.of(
+                  () -> planner().deleteVersion(subject, OptionalInt.of(number), flag));
+      case 5 -> () -> ServiceResult.of(() -> planner().deleteSubject(subject, flag));
+      default -> () -> ServiceResult.of(() -> planner().configure(subject, own -> own.with(level)));
     };
   }
 
@@ -362,15 +386,22 @@ class SchemaPlannerTest {
   }
 
   private ServiceResult<Plan<SchemaPlanner.Registered>> register(String subject, String symbols) {
-    return planner()
-        .register(
-            new Registration(subject, enumOf(symbols), OptionalInt.empty(), OptionalInt.empty()));
+    return ServiceResult.of(
+        () ->
+            planner()
+                .register(
+                    new Registration(
+                        subject, enumOf(symbols), OptionalInt.empty(), OptionalInt.empty())));
   }
 
   private ServiceResult<Plan<SchemaPlanner.Registered>> registerAs(
       String permissions, String subject, SchemaDefinition definition) {
-    return planner(permissions)
-        .register(new Registration(subject, definition, OptionalInt.empty(), OptionalInt.empty()));
+    return ServiceResult.of(
+        () ->
+            planner(permissions)
+                .register(
+                    new Registration(
+                        subject, definition, OptionalInt.empty(), OptionalInt.empty())));
   }
 
   /** Avro's Java library accepts comments, but those of other languages do not. */
@@ -380,14 +411,19 @@ class SchemaPlannerTest {
 
   private ServiceResult<Plan<SchemaPlanner.Registered>> importAs(
       String subject, String symbols, int id, int version) {
-    return planner()
-        .register(
-            new Registration(subject, enumOf(symbols), OptionalInt.of(id), OptionalInt.of(version)),
-            true);
+    return ServiceResult.of(
+        () ->
+            planner()
+                .register(
+                    new Registration(
+                        subject, enumOf(symbols), OptionalInt.of(id), OptionalInt.of(version)),
+                    true));
   }
 
   private MetadataCommand setLevel(Compatibility level) throws IOException {
-    return commit(planner().configure(SchemaRegistry.DEFAULTS, own -> own.with(level)));
+    return commit(
+        ServiceResult.of(
+            () -> planner().configure(SchemaRegistry.DEFAULTS, own -> own.with(level))));
   }
 
   private void validate(SchemaValidation validation) throws IOException {

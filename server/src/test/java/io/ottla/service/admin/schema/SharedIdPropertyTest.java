@@ -61,10 +61,10 @@ class SharedIdPropertyTest {
           ParsedSchema one = parse(first);
           ParsedSchema other = parse(second);
           for (boolean serialized : List.of(false, true)) {
-            assertThat(valueOf(SchemaQueries.normalized(registry, second, serialized)).text())
-                .isEqualTo(valueOf(SchemaQueries.normalized(registry, first, serialized)).text());
+            assertThat(SchemaQueries.normalized(registry, second, serialized).text())
+                .isEqualTo(SchemaQueries.normalized(registry, first, serialized).text());
           }
-          SchemaDefinition served = valueOf(SchemaQueries.normalized(registry, first, false));
+          SchemaDefinition served = SchemaQueries.normalized(registry, first, false);
           assertThat(register(format, served.text(), served.references()).id())
               .isEqualTo(first.id());
 
@@ -229,11 +229,7 @@ class SharedIdPropertyTest {
     var definition =
         new SchemaDefinition(format.name(), quoted(text), references, Optional.empty());
     RegisteredSchema schema =
-        valueOf(
-            Candidate.use(
-                registry,
-                definition,
-                candidate -> ServiceResult.ok(candidate.withId(candidate.chooseId()))));
+        Candidate.use(registry, definition, candidate -> candidate.withId(candidate.chooseId()));
     var addition =
         new SchemaChange.AddVersion("s" + (registry.revision() + 1), 1, schema, Owner.ANONYMOUS);
     registry = registry.apply(registry.revision(), addition).orElseThrow();
@@ -241,7 +237,7 @@ class SharedIdPropertyTest {
   }
 
   private ParsedSchema parse(RegisteredSchema schema) {
-    return valueOf(CompiledSchemas.parse(registry, schema.definition()));
+    return CompiledSchemas.parse(registry, schema.definition());
   }
 
   private static <T> T valueOf(ServiceResult<T> result) {

@@ -10,6 +10,7 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.Rejections;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -114,19 +115,21 @@ class ClassicMembersTest {
     member.commit(0, 0);
 
     assertThat(error(createConsumer("g")).code()).isEqualTo(ErrorCode.GROUP_PROTOCOL);
-    assertThat(error(services.deleteGroup(Permissions.ALL).delete(Optional.empty(), "g")).code())
+    assertThat(
+            Rejections.errorOf(
+                    () -> services.deleteGroup(Permissions.ALL).delete(Optional.empty(), "g"))
+                .code())
         .isEqualTo(ErrorCode.GROUP_ACTIVE);
     GroupDescription description =
-        value(services.describeGroups(Permissions.ALL).describe(Optional.empty(), "g"));
+        services.describeGroups(Permissions.ALL).describe(Optional.empty(), "g");
     assertThat(description.protocol()).isEqualTo("classic");
     assertThat(description.members()).hasSize(1);
     assertThat(description.members().getFirst().client().id()).contains("a");
     assertThat(description.members().getFirst().assignment()).hasSize(PARTITIONS);
     assertThat(
-            value(
-                    services
-                        .describeConsumers(Permissions.ALL)
-                        .list(Optional.empty(), Optional.of("g"), PageRequest.first(10)))
+            services
+                .describeConsumers(Permissions.ALL)
+                .list(Optional.empty(), Optional.of("g"), PageRequest.first(10))
                 .items())
         .singleElement()
         .satisfies(
@@ -139,10 +142,13 @@ class ClassicMembersTest {
     member.leave();
     long consumer = value(createConsumer("g")).consumerId();
     assertThat(errorOf(member.join())).isEqualTo(KafkaGroupError.INCONSISTENT_PROTOCOL);
-    assertThat(value(services.groupOffsets(Permissions.ALL).fetch(cluster(), "g"))).hasSize(1);
-    value(services.consumers(Permissions.ALL).delete(consumer));
-    value(services.coordinatedGroups(Permissions.ALL).delete(cluster(), "g"));
-    assertThat(error(services.coordinatedGroups(Permissions.ALL).describe(cluster(), "g")).code())
+    assertThat(services.groupOffsets(Permissions.ALL).fetch(cluster(), "g")).hasSize(1);
+    services.consumers(Permissions.ALL).delete(consumer);
+    services.coordinatedGroups(Permissions.ALL).delete(cluster(), "g");
+    assertThat(
+            Rejections.errorOf(
+                    () -> services.coordinatedGroups(Permissions.ALL).describe(cluster(), "g"))
+                .code())
         .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
   }
 
@@ -170,24 +176,23 @@ class ClassicMembersTest {
   }
 
   private PollResult poll(long consumer, Duration maxWait) {
-    return value(
-        services
-            .pollEvents(Permissions.ALL)
-            .poll(
-                new PollRequest(
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.of(consumer),
-                    Optional.empty(),
-                    new StartFrom.Earliest(),
-                    Optional.empty(),
-                    new AutoCommit(Optional.of(false), Duration.ofSeconds(1)),
-                    PollEvents.DEFAULT_SESSION_TIMEOUT,
-                    new ReadLimits(500, 1 << 20, maxWait),
-                    Set.of(),
-                    MemberClient.UNKNOWN,
-                    Optional.empty()),
-                WaitingClient.ALWAYS_CONNECTED));
+    return services
+        .pollEvents(Permissions.ALL)
+        .poll(
+            new PollRequest(
+                Optional.empty(),
+                Optional.empty(),
+                Optional.of(consumer),
+                Optional.empty(),
+                new StartFrom.Earliest(),
+                Optional.empty(),
+                new AutoCommit(Optional.of(false), Duration.ofSeconds(1)),
+                PollEvents.DEFAULT_SESSION_TIMEOUT,
+                new ReadLimits(500, 1 << 20, maxWait),
+                Set.of(),
+                MemberClient.UNKNOWN,
+                Optional.empty()),
+            WaitingClient.ALWAYS_CONNECTED);
   }
 
   @Test
@@ -218,8 +223,8 @@ class ClassicMembersTest {
         var leadership = cluster().dataGroup(coordinatorGroup).replication().leadership();
         if (leadership.isPresent()) {
           int broker = leadership.get().brokerId();
-          value(services.clusters().stopBroker("c1", broker, StopMode.CRASH));
-          value(services.clusters().startBroker("c1", broker));
+          services.clusters().stopBroker("c1", broker, StopMode.CRASH);
+          services.clusters().startBroker("c1", broker);
         }
       }
       stopped.set(true);
@@ -230,7 +235,7 @@ class ClassicMembersTest {
       throw new AssertionError("seed " + seed, e);
     }
     assertThat(committed).isNotEmpty();
-    var storedOffsets = value(services.groupOffsets(Permissions.ALL).fetch(cluster(), group));
+    var storedOffsets = services.groupOffsets(Permissions.ALL).fetch(cluster(), group);
     committed.forEach(
         (partition, offset) ->
             assertThat(storedOffsets.get(new NamedTopicPartition(TOPIC, partition)).offset())
@@ -242,11 +247,13 @@ class ClassicMembersTest {
     var settings =
         new ConsumerSettings(
             List.of(TOPIC), new StartFrom.Earliest(), LONG_SESSION_MS, false, Optional.empty());
-    return services
-        .consumers(Permissions.ALL)
-        .create(
-            new Consumers.NewConsumer(
-                Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN));
+    return ServiceResult.of(
+        () ->
+            services
+                .consumers(Permissions.ALL)
+                .create(
+                    new Consumers.NewConsumer(
+                        Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN)));
   }
 
   private ServingCluster cluster() {
@@ -280,20 +287,23 @@ class ClassicMembersTest {
     KafkaGroupReply<JoinResult> join() throws InterruptedException {
       joinCount++;
       return replyOf(
-          services
-              .groupMembership(Permissions.ALL)
-              .join(
-                  cluster(),
-                  new Join(
-                      group,
-                      identity(),
-                      name + "-" + joinCount,
-                      false,
-                      new JoiningClient(name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
-                      "consumer",
-                      List.of(new Protocol("range", bytes(name), List.of(TOPIC))),
-                      Long.MAX_VALUE))
-              .await());
+          ServiceResult.of(
+              () ->
+                  services
+                      .groupMembership(Permissions.ALL)
+                      .join(
+                          cluster(),
+                          new Join(
+                              group,
+                              identity(),
+                              name + "-" + joinCount,
+                              false,
+                              new JoiningClient(
+                                  name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
+                              "consumer",
+                              List.of(new Protocol("range", bytes(name), List.of(TOPIC))),
+                              Long.MAX_VALUE))
+                      .await()));
     }
 
     /**
@@ -333,17 +343,19 @@ class ClassicMembersTest {
                       assigned)));
       KafkaGroupReply<SyncResult> syncReply =
           replyOf(
-              services
-                  .groupMembership(Permissions.ALL)
-                  .sync(
-                      cluster(),
-                      new Sync(
-                          group,
-                          identity(),
-                          joined.generation(),
-                          Optional.empty(),
-                          Optional.empty(),
-                          assignments)));
+              ServiceResult.of(
+                  () ->
+                      services
+                          .groupMembership(Permissions.ALL)
+                          .sync(
+                              cluster(),
+                              new Sync(
+                                  group,
+                                  identity(),
+                                  joined.generation(),
+                                  Optional.empty(),
+                                  Optional.empty(),
+                                  assignments))));
       if (!(syncReply instanceof Ready<SyncResult>(SyncResult syncResult))) {
         id = errorOf(syncReply) == KafkaGroupError.REBALANCING ? id : "";
         return false;
@@ -365,26 +377,29 @@ class ClassicMembersTest {
       KafkaCommit commit =
           new KafkaCommit(new NamedTopicPartition(TOPIC, partition), offset, -1, "");
       ServiceResult<CommitOutcome> result =
-          services
-              .groupOffsets(Permissions.ALL)
-              .commit(
-                  cluster(),
-                  new KafkaCommitRequest(group, identity(), generation, List.of(commit)));
+          ServiceResult.of(
+              () ->
+                  services
+                      .groupOffsets(Permissions.ALL)
+                      .commit(
+                          cluster(),
+                          new KafkaCommitRequest(group, identity(), generation, List.of(commit))));
       return result instanceof ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome)
           && outcome.reply() instanceof Ready<?>;
     }
 
     private boolean sendHeartbeat() {
       Heartbeat heartbeat = new Heartbeat(group, identity(), generation);
-      return replyOf(services.groupMembership(Permissions.ALL).heartbeat(cluster(), heartbeat))
+      return replyOf(
+              ServiceResult.of(
+                  () -> services.groupMembership(Permissions.ALL).heartbeat(cluster(), heartbeat)))
           instanceof Ready<?>;
     }
 
     void leave() {
-      value(
-          services
-              .groupMembership(Permissions.ALL)
-              .leave(cluster(), new Leave(group, List.of(identity()))));
+      services
+          .groupMembership(Permissions.ALL)
+          .leave(cluster(), new Leave(group, List.of(identity())));
       id = "";
     }
 
@@ -419,9 +434,11 @@ class ClassicMembersTest {
             }
           }
           if (random.nextInt(40) == 0) {
-            services
-                .groupMembership(Permissions.ALL)
-                .leave(cluster(), new Leave(group, List.of(identity())));
+            ServiceResult.of(
+                () ->
+                    services
+                        .groupMembership(Permissions.ALL)
+                        .leave(cluster(), new Leave(group, List.of(identity()))));
             id = "";
             break;
           }

@@ -1,7 +1,6 @@
 package io.ottla.service.consumer.kafka;
 
-import static io.ottla.cluster.runtime.TestDeployment.error;
-import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
@@ -36,11 +35,12 @@ class TopicPatternsTest {
             "(?i)\\x{1c80}",
             "(?i)" + (char) 0x1c80,
             "(a)\\1")) {
-      assertThat(error(TopicPatterns.compile(pattern)).isInField(TopicPatterns.FIELD)).isTrue();
+      assertThat(errorOf(() -> TopicPatterns.compile(pattern)).isInField(TopicPatterns.FIELD))
+          .isTrue();
     }
   }
 
   private static boolean matches(String pattern, String name) {
-    return value(TopicPatterns.compile(pattern)).matches(name);
+    return TopicPatterns.compile(pattern).matches(name);
   }
 }

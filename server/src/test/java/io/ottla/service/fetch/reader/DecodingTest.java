@@ -16,6 +16,7 @@ import io.ottla.content.schema.ConversionMemory;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
@@ -198,7 +199,8 @@ class DecodingTest {
   @Test
   void filterOnTheKeyDoesNotDecodeWhatItSkips() throws Exception {
     schemas.isPartitioned = true;
-    ReadFilter filter = ReadFilter.of(Filter.compile("key == 'other'").toOptional());
+    ReadFilter filter =
+        ReadFilter.of(ServiceResult.of(() -> Filter.compile("key == 'other'")).toOptional());
     FilteredScan scan =
         new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
             .start(filter, KeyIndex.NONE, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
@@ -238,7 +240,9 @@ class DecodingTest {
     register(1, "n");
     StoredRecord record = readAll(batchOf(value(2, 6) + "secret")).records().getFirst();
     var grant =
-        new ReadFilter(Filter.compileForGrant(text).toOptional().map(List::of), Optional.empty());
+        new ReadFilter(
+            ServiceResult.of(() -> Filter.compileForGrant(text)).toOptional().map(List::of),
+            Optional.empty());
 
     assertThat(grant.evaluateGranted(new EventContent("t", record))).isEqualTo(expected);
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.standardwebhooks.Webhook;
+import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.IncomingWebhook.Verification;
 import java.nio.ByteBuffer;
@@ -173,11 +174,12 @@ class SignatureVerifierTest {
       String next = random.nextBoolean() ? current : secrets.get(random.nextInt(3));
       OptionalInt ttlMs =
           random.nextBoolean() ? OptionalInt.of(random.nextInt(4)) : OptionalInt.empty();
+      var before = webhook;
+      int time = nowMs;
       webhook =
-          update(Verification.PASSWORD, next, ttlMs)
-              .applyTo(webhook, nowMs)
+          ServiceResult.of(() -> update(Verification.PASSWORD, next, ttlMs).applyTo(before, time))
               .toOptional()
-              .orElse(webhook);
+              .orElse(before);
 
       int expiryMs = nowMs + ttlMs.orElse(86_400_000);
       expiries.values().remove(nowMs);
@@ -200,7 +202,9 @@ class SignatureVerifierTest {
   }
 
   private static IncomingWebhook create(Verification method, String secret) {
-    return update(method, secret, OptionalInt.empty()).create("w", 0).toOptional().orElseThrow();
+    return ServiceResult.of(() -> update(method, secret, OptionalInt.empty()).create("w", 0))
+        .toOptional()
+        .orElseThrow();
   }
 
   private static IncomingWebhookUpdate update(

@@ -1,6 +1,5 @@
 package io.ottla.http.handler.webhook.incoming;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.OPERATE;
 
@@ -68,7 +67,7 @@ public final class IncomingWebhookRoutes {
       return Reply.allow(List.of("OPTIONS", "POST"));
     }
     Optional<String> cluster = Optional.ofNullable(request.query().get("cluster"));
-    orProblem(services.incomingWebhooks().find(Permissions.ALL, cluster, request.pathParameter(0)));
+    services.incomingWebhooks().find(Permissions.ALL, cluster, request.pathParameter(0));
     return Reply.text("")
         .withHeader("Allow", "OPTIONS, POST")
         .withHeader("WebHook-Allowed-Origin", "*")
@@ -115,10 +114,9 @@ public final class IncomingWebhookRoutes {
       throw fields.missing("topic");
     }
     WebhookRef created =
-        orProblem(
-            services
-                .incomingWebhooks()
-                .create(fields.text("cluster"), name, IncomingWebhookFields.parse(fields)));
+        services
+            .incomingWebhooks()
+            .create(fields.text("cluster"), name, IncomingWebhookFields.parse(fields));
     return Reply.json(201, toJson(created, RequestSummary.EMPTY));
   }
 
@@ -126,8 +124,7 @@ public final class IncomingWebhookRoutes {
     Fields fields = request.fields(Set.of("cluster", "topic", "limit", "cursor"));
     Optional<String> topic = fields.text("topic");
     List<WebhookRef> matches =
-        orProblem(services.incomingWebhooks().list(request.permissions(), fields.text("cluster")))
-            .stream()
+        services.incomingWebhooks().list(request.permissions(), fields.text("cluster")).stream()
             .filter(ref -> topic.map(ref.webhook().topic()::equals).orElse(true))
             .toList();
     Page<WebhookRef> page =
@@ -148,21 +145,19 @@ public final class IncomingWebhookRoutes {
     Fields fields = request.fields(IncomingWebhookFields.UPDATE.and(CLUSTER_FIELD));
     IncomingWebhookUpdate update = IncomingWebhookFields.parse(fields);
     WebhookRef ref = find(request, fields);
-    return reply(
-        orProblem(services.incomingWebhooks().alter(ref.cluster(), ref.webhook().name(), update)));
+    return reply(services.incomingWebhooks().alter(ref.cluster(), ref.webhook().name(), update));
   }
 
   private Reply delete(Request request) {
     WebhookRef ref = find(request, request.fields(CLUSTER_FIELD));
-    orProblem(services.incomingWebhooks().delete(ref.cluster(), ref.webhook().name()));
+    services.incomingWebhooks().delete(ref.cluster(), ref.webhook().name());
     return Reply.noContent();
   }
 
   private WebhookRef find(Request request, Fields fields) {
-    return orProblem(
-        services
-            .incomingWebhooks()
-            .find(request.permissions(), fields.text("cluster"), request.pathParameter(0)));
+    return services
+        .incomingWebhooks()
+        .find(request.permissions(), fields.text("cluster"), request.pathParameter(0));
   }
 
   private Reply reply(WebhookRef ref) {

@@ -50,15 +50,14 @@ final class PostIngest implements RequestHandler {
   public Reply handle(Request request) {
     IncomingWebhooks webhooks = services.incomingWebhooks();
     WebhookRef ref =
-        orProblem(
-            webhooks.find(
-                Permissions.ALL,
-                Optional.ofNullable(request.query().get("cluster")),
-                request.pathParameter(0)));
+        webhooks.find(
+            Permissions.ALL,
+            Optional.ofNullable(request.query().get("cluster")),
+            request.pathParameter(0));
     try {
       var provided = new ProviderRequest(request);
       verify(ref.webhook(), provided);
-      WebhookRef current = orProblem(IncomingWebhooks.confirm(ref));
+      WebhookRef current = IncomingWebhooks.confirm(ref);
       if (!current.webhook().equals(ref.webhook())) {
         verify(current.webhook(), provided);
       }
