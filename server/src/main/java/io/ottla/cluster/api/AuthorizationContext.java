@@ -2,7 +2,6 @@ package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -85,12 +84,17 @@ public record AuthorizationContext(Permissions permissions, Action action) {
         action, Optional.of(cluster), Optional.of(topic), explicitGroup(group));
   }
 
+  /** Returns whether {@link #allowsTopicInGroup} holds for each of the topics. */
+  public boolean allowsTopicsInGroup(String cluster, List<String> topics, String group) {
+    return topics.stream().allMatch(topic -> allowsTopicInGroup(cluster, topic, group));
+  }
+
   /** Returns a copy of the member without the topics on which the action is denied in the group. */
   public Member withAuthorizedTopics(String cluster, String group, Member member) {
     return member.filterTopics(topic -> allowsTopicInGroup(cluster, topic, group));
   }
 
-  /** Returns a {@code FORBIDDEN} error if the action is denied on all resources of the cluster. */
+  /** Throws {@code FORBIDDEN} if the action is denied on all resources of the cluster. */
   public void checkCluster(String cluster) {
     if (!allowsCluster(cluster)) {
       throw forbidden("in cluster " + cluster).exception();
@@ -98,9 +102,9 @@ public record AuthorizationContext(Permissions permissions, Action action) {
   }
 
   /**
-   * Returns a {@code FORBIDDEN} error if the action is denied on the group. Blocks on a read
-   * barrier if the owner of an implicit group is needed but not cached, and returns {@code
-   * NOT_READY} if that fails.
+   * Throws {@code FORBIDDEN} if the action is denied on the group. Blocks on a read barrier if the
+   * owner of an implicit group is needed but not cached, and throws {@code NOT_READY} if that
+   * fails.
    */
   public void checkGroup(ServingCluster cluster, String group) {
     if (Group.isImplicit(group)
@@ -114,14 +118,13 @@ public record AuthorizationContext(Permissions permissions, Action action) {
   }
 
   /**
-   * Returns a {@code FORBIDDEN} error unless the action is allowed on the topic within the group.
+   * Throws {@code FORBIDDEN} unless the action is allowed on the topic within the group.
    *
    * @param group the consumer group, or empty if the request specifies none
    */
   public void checkTopic(String cluster, String topic, Optional<String> group) {
     Optional<String> groupName = group.flatMap(AuthorizationContext::explicitGroup);
     if (permissions.allows(action, Optional.of(cluster), Optional.of(topic), groupName)) {
-
       return;
     }
     String resource =
@@ -133,25 +136,18 @@ public record AuthorizationContext(Permissions permissions, Action action) {
     throw forbidden(resource).inField("topic").exception();
   }
 
-  /** Returns a {@code FORBIDDEN} error if the action is denied on the topic in every cluster. */
+  /** Throws {@code FORBIDDEN} if the action is denied on the topic in every cluster. */
   void checkTopicInAnyCluster(String topic) {
     if (!permissions.allows(action, Optional.empty(), Optional.of(topic), Optional.empty())) {
       throw forbidden("topic " + ServiceError.abbreviate(topic)).inField("topic").exception();
     }
   }
 
-  /**
-   * Returns a {@code FORBIDDEN} error for the first topic on which the action is denied in the
-   * group.
-   */
+  /** Throws {@code FORBIDDEN} for the first topic on which the action is denied in the group. */
   public void checkTopics(String cluster, List<String> topics, String group) {
-    ServiceResult.throwIfPresent(
-        topics.stream()
-            .flatMap(
-                topic ->
-                    ServiceResult.errorOf(() -> checkTopic(cluster, topic, Optional.of(group)))
-                        .stream())
-            .findFirst());
+    for (String topic : topics) {
+      checkTopic(cluster, topic, Optional.of(group));
+    }
   }
 
   private static Optional<String> explicitGroup(String group) {

@@ -1,7 +1,5 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Names;
 import java.util.List;
 import java.util.Optional;
@@ -15,24 +13,17 @@ public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationConte
     implements TopicResolver {
   @Override
   public ServingCluster cluster(Optional<String> cluster) {
-    Optional<ServiceError> forbidden =
-        cluster.flatMap(arg0 -> ServiceResult.errorOf(() -> authorization.checkCluster(arg0)));
-    if (forbidden.isPresent()) {
-      throw forbidden.get().exception();
-    }
+    cluster.ifPresent(authorization::checkCluster);
     ServingCluster found = delegate.cluster(cluster.or(this::defaultCluster));
-    return okUnless(found, ServiceResult.errorOf(() -> authorization.checkCluster(found.name())));
+    authorization.checkCluster(found.name());
+    return found;
   }
 
   @Override
   public TopicRef topic(Optional<String> cluster, String topic) {
-    ServiceResult.throwIfPresent(
-        cluster
-            .or(this::onlyCluster)
-            .flatMap(
-                name ->
-                    ServiceResult.errorOf(
-                        () -> authorization.checkTopic(name, topic, Optional.empty()))));
+    cluster
+        .or(this::onlyCluster)
+        .ifPresent(name -> authorization.checkTopic(name, topic, Optional.empty()));
     return cluster.isPresent() || (authorization.isUnlimited() && !Names.isInternal(topic))
         ? delegate.topic(cluster, topic)
         : topicAmong(_ -> true, topic);
@@ -40,20 +31,9 @@ public record AuthorizedTopicResolver(TopicResolver delegate, AuthorizationConte
 
   @Override
   public TopicRef topicAmong(Predicate<String> clusterFilter, String topic) {
-    Optional<ServiceError> forbidden =
-        ServiceResult.errorOf(() -> authorization.checkTopicInAnyCluster(topic));
-    if (forbidden.isPresent()) {
-      throw forbidden.get().exception();
-    }
+    authorization.checkTopicInAnyCluster(topic);
     return delegate.topicAmong(
         clusterFilter.and(name -> authorization.allowsTopic(name, topic)), topic);
-  }
-
-  private static <T> T okUnless(T value, Optional<ServiceError> error) {
-    return error
-        .<ServiceResult<T>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(value))
-        .orThrow();
   }
 
   /** Returns the first of the clusters that a restricted principal may access. */

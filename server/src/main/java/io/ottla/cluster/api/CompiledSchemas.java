@@ -50,10 +50,18 @@ public final class CompiledSchemas {
    * this build rejects a schema that another one has accepted.
    */
   public static ParsedSchema get(SchemaRegistry registry, RegisteredSchema schema) {
-    return get(keyOf(registry, schema));
+    return cachedResult(registry, schema).orThrow();
   }
 
-  private static ParsedSchema get(CacheKey key) {
+  /** Like {@link #get}, but returns the very object that the cache holds, for a weak reference. */
+  static ServiceResult<ParsedSchema> cachedResult(
+      SchemaRegistry registry, RegisteredSchema schema) {
+    CacheKey key;
+    try {
+      key = keyOf(registry, schema);
+    } catch (ServiceException e) {
+      return ServiceResult.rejected(e.error());
+    }
     var pending = new CompletableFuture<ServiceResult<ParsedSchema>>();
     var cached = CACHE.asMap().putIfAbsent(key, pending);
     if (cached == null) {
@@ -61,10 +69,9 @@ public final class CompiledSchemas {
       // Parses on this thread and outside the cache's lock. Concurrent callers wait for the result.
       return pending
           .completeAsync(() -> ServiceResult.of(() -> parse(key.source())), Runnable::run)
-          .join()
-          .orThrow();
+          .join();
     }
-    return cached.join().orThrow();
+    return cached.join();
   }
 
   static boolean isCached(SchemaRegistry registry, RegisteredSchema schema) {
@@ -81,14 +88,11 @@ public final class CompiledSchemas {
 
   /** Removes a schema from the cache, for tests. */
   static void evict(SchemaRegistry registry, RegisteredSchema schema) {
-    ServiceResult.of(() -> keyOf(registry, schema))
-        .toOptional()
-        .ifPresent(CACHE.synchronous()::invalidate);
+    CACHE.synchronous().invalidate(keyOf(registry, schema));
   }
 
   private static CacheKey keyOf(SchemaRegistry registry, RegisteredSchema schema) {
-    SchemaSource source = sourceOf(registry, schema.definition());
-    return new CacheKey(schema.fingerprint(), source);
+    return new CacheKey(schema.fingerprint(), sourceOf(registry, schema.definition()));
   }
 
   /** The weight of a parsed schema includes its source. */
@@ -110,7 +114,7 @@ public final class CompiledSchemas {
     try {
       return ParsedSchema.parse(source);
     } catch (InvalidSchemaException e) {
-      return rejected(e);
+      throw invalidSchema(e);
     }
   }
 
@@ -120,12 +124,12 @@ public final class CompiledSchemas {
       collectReferences(registry, definition, new HashMap<>(), texts);
       return new SchemaSource(SchemaFormat.valueOf(definition.type()), definition.text(), texts);
     } catch (InvalidSchemaException e) {
-      return rejected(e);
+      throw invalidSchema(e);
     }
   }
 
-  private static <T> T rejected(InvalidSchemaException e) {
-    throw new ServiceException(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
+  private static ServiceException invalidSchema(InvalidSchemaException e) {
+    return new ServiceException(ErrorCode.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
   }
 
   /**

@@ -5,6 +5,7 @@ import io.ottla.cluster.dispatch.JobDispatcher;
 import io.ottla.cluster.dispatch.WorkerLender;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -63,13 +64,18 @@ public interface DataGroup {
   /**
    * Runs a query on the leader and blocks for the result.
    *
-   * @return the result, or a retriable error that names the cause. Times out after a few seconds
+   * @throws ServiceException a retriable error that names the cause. Times out after a few seconds
    */
   <T> T queryLeader(LeaderQuery<T> query);
 
+  /** Like {@link #queryLeader}, for callers that can proceed without a result. */
+  default <T> Optional<T> tryQueryLeader(LeaderQuery<T> query) {
+    return ServiceResult.of(() -> queryLeader(query)).toOptional();
+  }
+
   /** Returns the error for a query to a group that has no known leader. */
-  static <T> T noLeader(int number) {
-    throw ServiceError.of(
+  static ServiceException noLeader(int number) {
+    return ServiceError.of(
             ErrorCode.NO_LEADER, "data group " + number + " currently has no reachable leader")
         .retrySoon()
         .exception();
@@ -110,8 +116,7 @@ public interface DataGroup {
 
   /** Fetches one consumer group that this data group coordinates, if it exists. */
   default Optional<Group> consumerGroup(String name) {
-    GroupTable table = queryLeader(new LeaderQuery.FindConsumerGroup(name));
-    return table.group(name);
+    return queryLeader(new LeaderQuery.FindConsumerGroup(name)).group(name);
   }
 
   /** Returns the accumulator that batches concurrent appends into proposals for the leader. */
@@ -129,15 +134,12 @@ public interface DataGroup {
    * Advances a partition's log start offset, and blocks for the result. This may take several
    * entries, so a failure can leave the offset short of the target. A retry is safe.
    *
-   * @return the result of the last entry, or an error if the leader could not be queried
+   * @return the result of the last entry
+   * @throws ServiceException if the leader could not be queried
    */
   default CommandResult trim(PartitionId id, long targetOffset) {
     while (true) {
-      var plan = ServiceResult.of(() -> queryLeader(new LeaderQuery.PlanTrim(id, targetOffset)));
-      if (plan instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-        throw error.exception();
-      }
-      var step = plan.toOptional().orElseThrow();
+      var step = queryLeader(new LeaderQuery.PlanTrim(id, targetOffset));
       CommandResult result = accumulator().submitAndAwait(List.of(step));
       if (!result.equals(CommandResult.DONE) || step.newStartOffset() == targetOffset) {
         return result;
@@ -151,15 +153,15 @@ public interface DataGroup {
    * so it does not prevent the trim.
    */
   default void replicateScanProgress(QueueKey partitionKey, ScanProgress progress) {
-    var _ =
-        ServiceResult.ofVoid(
-            () -> execute(List.of(new DataCommand.OfQueue(partitionKey, progress.toCommand()))));
+    accumulator()
+        .submitAndAwait(List.of(new DataCommand.OfQueue(partitionKey, progress.toCommand())));
   }
 
   /**
    * Submits commands that return no value, and blocks until they are applied.
    *
-   * @return a {@code NO_LEADER} error with the cause if they are not known to have been applied
+   * @throws ServiceException {@code NO_LEADER} with the cause if they are not known to have been
+   *     applied
    */
   default void execute(List<? extends DataCommand> commands) {
     CommandResult result = accumulator().submitAndAwait(commands);

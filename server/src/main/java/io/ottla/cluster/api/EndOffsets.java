@@ -1,5 +1,6 @@
 package io.ottla.cluster.api;
 
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.segment.LeaderEpochCache.EpochEndOffset;
 import java.util.ArrayList;
@@ -13,11 +14,10 @@ public final class EndOffsets {
    * Returns the end offset (exclusive) of each partition that the topic has now. They cover every
    * append that was acknowledged before this call. Blocks.
    *
-   * @return {@code NO_LEADER} if a partition is unavailable
+   * @throws ServiceException {@code NO_LEADER} if a partition is unavailable
    */
   public static List<Long> of(ServingCluster cluster, Topic topic) {
-    List<EpochEndOffset> ends = withEpochs(cluster, topic);
-    return ends.stream().map(EpochEndOffset::endOffset).toList();
+    return withEpochs(cluster, topic).stream().map(EpochEndOffset::endOffset).toList();
   }
 
   /** Like {@link #of}, with a leader epoch that none of those appends exceeds. */
@@ -26,15 +26,12 @@ public final class EndOffsets {
     List<EpochEndOffset> endOffsets = new ArrayList<>();
     for (int group : cluster.view().topic(topic.id()).orElse(topic).groupOfPartition()) {
       int partition = endOffsets.size();
-      var end =
+      endOffsets.add(
           cluster
               .dataGroup(group)
               .leaderReader(startNanos)
-              .flatMap(reader -> reader.endOfEpoch(topic.id(), partition, Integer.MAX_VALUE));
-      if (end.isEmpty()) {
-        return DataGroup.noLeader(group);
-      }
-      endOffsets.add(end.get());
+              .flatMap(reader -> reader.endOfEpoch(topic.id(), partition, Integer.MAX_VALUE))
+              .orElseThrow(() -> DataGroup.noLeader(group)));
     }
     return endOffsets;
   }

@@ -1,6 +1,5 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.ErasureDelay;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.Topic;
@@ -46,8 +45,9 @@ public record ErasureStatus(
     var query = new LeaderQuery.DescribeErasure(topic.id(), erasure.id(), erasure.bound());
     Map<Integer, OfPartition> reports = new TreeMap<>();
     for (int group : Set.copyOf(topic.groupOfPartition())) {
-      ServiceResult.of(() -> cluster.dataGroup(group).queryLeader(query))
-          .toOptional()
+      cluster
+          .dataGroup(group)
+          .tryQueryLeader(query)
           .orElse(List.of())
           .forEach(report -> reports.put(report.partition(), report));
     }

@@ -3,7 +3,6 @@ package io.ottla.cluster.api;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.RequiredRetention;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataResult;
@@ -31,13 +30,15 @@ public final class QueueConstraints {
   private QueueConstraints() {}
 
   /**
-   * Returns {@code TOPIC_COMPACTED} if the configuration enables compaction for a topic name that
+   * Throws {@code TOPIC_COMPACTED} if the configuration enables compaction for a topic name that
    * queues consume. The metadata state machine enforces the same rule; this check serves callers
    * that need the answer before they submit a command.
    */
   public static void checkCompaction(ClusterView view, String topic, TopicConfig config) {
-    ServiceResult.throwIfPresent(
-        view.compactionConflict(topic, config).map(QueueConstraints::toError));
+    var conflict = view.compactionConflict(topic, config);
+    if (conflict.isPresent()) {
+      throw toError(conflict.get()).exception();
+    }
   }
 
   /**
@@ -58,14 +59,13 @@ public final class QueueConstraints {
   }
 
   /**
-   * Returns {@code DELAY_EXCEEDS_RETENTION} unless the topic retains an event until its delay has
+   * Throws {@code DELAY_EXCEEDS_RETENTION} unless the topic retains an event until its delay has
    * ended.
    *
    * @param ageMs how much of the retention has already passed for the event
    */
   public static void checkDelay(Topic topic, long ageMs, long delayMs) {
     if (retainsLongerThan(topic.config(), ageMs + delayMs)) {
-
       return;
     }
     throw new ServiceException(
@@ -84,40 +84,37 @@ public final class QueueConstraints {
    * reduces retention, blocks to query the leaders of the topic's partitions. An event that is
    * published concurrently may be missed.
    *
-   * @return {@code DELAY_EXCEEDS_RETENTION} if such an event would be deleted, or {@code NO_LEADER}
-   *     if that cannot be determined and the topic has queues
+   * @throws ServiceException {@code DELAY_EXCEEDS_RETENTION} if such an event would be deleted, or
+   *     {@code NO_LEADER} if that cannot be determined and the topic has queues
    */
   public static void checkRetention(ServingCluster cluster, Topic topic, TopicConfig config) {
     boolean reducesTime = timeLimitMs(config) < timeLimitMs(topic.config());
     boolean reducesSize = sizeLimitBytes(config) < sizeLimitBytes(topic.config());
     if (!reducesTime && !reducesSize) {
-
       return;
     }
     var query = new LeaderQuery.ScheduledRetention(topic.id(), cluster.clock().now());
     RequiredRetention required = RequiredRetention.NONE;
     for (int group : new TreeSet<>(topic.groupOfPartition())) {
-      ServiceResult<RequiredRetention> ofGroup =
-          ServiceResult.of(() -> cluster.dataGroup(group).queryLeader(query));
-      if (ofGroup instanceof ServiceResult.Rejected<?>(ServiceError error)
-          && !cluster.view().queuesOf(topic.name()).isEmpty()) {
-        throw error.exception();
+      try {
+        required = required.max(cluster.dataGroup(group).queryLeader(query));
+      } catch (ServiceException e) {
+        if (!cluster.view().queuesOf(topic.name()).isEmpty()) {
+          throw e;
+        }
       }
-      required = required.max(ofGroup.toOptional().orElse(RequiredRetention.NONE));
     }
     if (reducesTime && !retainsLongerThan(config, required.ageMs())) {
       String conflict =
           "is due %s after it was stored, but would be deleted after %s"
               .formatted(format(required.ageMs()), format(config.retentionMs()));
-      throw retentionTooLow(topic, conflict, "retention_hours", hoursAbove(required.ageMs()))
-          .exception();
+      throw retentionTooLow(topic, conflict, "retention_hours", hoursAbove(required.ageMs()));
     }
     if (reducesSize && config.retentionBytes() <= required.newerBytes()) {
       String conflict =
           "is not due yet, but is outside the newest %d bytes of its partition"
               .formatted(config.retentionBytes());
-      throw retentionTooLow(topic, conflict, "retention_bytes", required.newerBytes() + 1)
-          .exception();
+      throw retentionTooLow(topic, conflict, "retention_bytes", required.newerBytes() + 1);
     }
   }
 
@@ -138,14 +135,8 @@ public final class QueueConstraints {
     Map<Integer, Long> offsets = new HashMap<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
       var query = new LeaderQuery.ListSegments(new PartitionId(topic.id(), partition));
-      DataGroup group = cluster.dataGroup(topic, partition);
-      switch (ServiceResult.of(() -> group.queryLeader(query))) {
-        case ServiceResult.Ok<List<SegmentSummary>>(var segments) ->
-            offsets.put(partition, firstRetainedOffset(cluster, segments, maxAgeMs, maxBytes));
-        case ServiceResult.Rejected<List<SegmentSummary>>(var error) -> {
-          throw error.exception();
-        }
-      }
+      List<SegmentSummary> segments = cluster.dataGroup(topic, partition).queryLeader(query);
+      offsets.put(partition, firstRetainedOffset(cluster, segments, maxAgeMs, maxBytes));
     }
     return offsets;
   }
@@ -169,14 +160,15 @@ public final class QueueConstraints {
     return Long.MAX_VALUE;
   }
 
-  private static ServiceError retentionTooLow(
+  private static ServiceException retentionTooLow(
       Topic topic, String conflict, String setting, long minimum) {
     return ServiceError.of(
             ErrorCode.DELAY_EXCEEDS_RETENTION,
             ("an event of topic %s %s: set %s to at least %d, wait until the event is due, or"
                  + " delete it with DELETE /topic/%s/events?partition=P&before=OFFSET&force=true")
                 .formatted(topic.name(), conflict, setting, minimum, topic.name()))
-        .inField(setting);
+        .inField(setting)
+        .exception();
   }
 
   private static boolean retainsLongerThan(TopicConfig config, long ageMs) {

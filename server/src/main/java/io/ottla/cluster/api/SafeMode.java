@@ -1,7 +1,7 @@
 package io.ottla.cluster.api;
 
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -40,8 +40,11 @@ public record SafeMode(boolean isLocal, Supplier<List<Integer>> nodes) {
         .map(ids -> "the nodes " + ids + " are in safe mode: there, " + CONSEQUENCES);
   }
 
-  /** Returns the error for a request that needs all nodes, or empty unless {@link #isOnAnyNode}. */
-  public Optional<ServiceError> error() {
-    return describe().map(detail -> ServiceError.of(ErrorCode.NOT_READY, detail));
+  /** Rejects a request that needs all nodes with {@code NOT_READY} if {@link #isOnAnyNode}. */
+  public void checkOff() {
+    Optional<String> description = describe();
+    if (description.isPresent()) {
+      throw new ServiceException(ErrorCode.NOT_READY, description.get());
+    }
   }
 }

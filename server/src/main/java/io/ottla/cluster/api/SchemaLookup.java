@@ -34,13 +34,19 @@ public final class SchemaLookup {
    * caller must not retain it, and must release the throttle.
    */
   public ParsedSchema acquire(SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
+    return acquireResult(registry, schema, valueBytes).orThrow();
+  }
+
+  /** Like {@link #acquire}, but returns the cached outcome instead of throwing its error. */
+  ServiceResult<ParsedSchema> acquireResult(
+      SchemaRegistry registry, RegisteredSchema schema, int valueBytes) {
     if (find(schema) == null) {
       throttle.release();
       load(registry, schema);
     }
     throttle.beforeConverting(valueBytes);
     ServiceResult<ParsedSchema> parsed = find(schema);
-    return (parsed != null ? parsed : load(registry, schema)).orThrow();
+    return parsed != null ? parsed : load(registry, schema);
   }
 
   /** Returns the total weight of the schemas that were not in the shared cache. */
@@ -59,8 +65,7 @@ public final class SchemaLookup {
       used.clear();
     }
     boolean wasCached = CompiledSchemas.isCached(registry, schema);
-    ServiceResult<ParsedSchema> parsed =
-        ServiceResult.of(() -> CompiledSchemas.get(registry, schema));
+    ServiceResult<ParsedSchema> parsed = CompiledSchemas.cachedResult(registry, schema);
     if (!wasCached) {
       parsedBytes += parsed.toOptional().map(ParsedSchema::weightBytes).orElse(0);
     }

@@ -22,7 +22,6 @@ public final class TextKeys {
   /** Rejects a field with {@linkplain #isPlain plain} text if the topic encodes its keys. */
   public static void validate(ClusterView view, Topic topic, String field) {
     if (!topic.config().schemaValidation().validatesKeys(view.schemas(), topic.name())) {
-
       return;
     }
     throw ServiceError.invalid(

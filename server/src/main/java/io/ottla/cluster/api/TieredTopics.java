@@ -31,13 +31,12 @@ public final class TieredTopics {
   }
 
   /**
-   * Returns {@code TOPIC_COMPACTED} if a change enables compaction for a topic with offloaded
+   * Throws {@code TOPIC_COMPACTED} if a change enables compaction for a topic with offloaded
    * segments, which may not fit on the disks. Blocks on read barriers. The compactor recalls
    * segments that this check misses, because they are offloaded concurrently or have no leader.
    */
   public static void checkCompaction(ServingCluster cluster, Topic topic, TopicConfig config) {
     if (!config.compacted() || topic.config().compacted()) {
-
       return;
     }
     long startNanos = System.nanoTime();

@@ -1,7 +1,7 @@
 package io.ottla.cluster.api;
 
 import io.ottla.platform.concurrent.IdleTracker;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicClaims;
@@ -63,7 +63,8 @@ public interface TopicResolver {
    * Blocks until it is confirmed that this process is not missing an existing cluster.
    *
    * @param name the cluster to check, or empty to check all
-   * @return {@code NOT_READY} with the cause if this could not be confirmed within a few seconds
+   * @throws ServiceException {@code NOT_READY} with the cause if this could not be confirmed within
+   *     a few seconds
    */
   default void confirmClusters(Optional<String> name) {}
 
@@ -84,11 +85,8 @@ public interface TopicResolver {
    */
   default TopicRef topicForGroup(Optional<String> cluster, String topic, Optional<String> group) {
     TopicRef found = topic(cluster, topic);
-    return ServiceResult.errorOf(
-            () -> authorization().checkTopic(found.cluster().name(), topic, group))
-        .<ServiceResult<TopicRef>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(found))
-        .orThrow();
+    authorization().checkTopic(found.cluster().name(), topic, group);
+    return found;
   }
 
   /** Returns whether the cluster is still being served and has not been deleted. */

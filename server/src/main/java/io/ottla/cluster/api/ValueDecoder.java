@@ -315,10 +315,10 @@ public final class ValueDecoder {
     DecodedValue decodedKey = pending.record().decodedKey();
     DecodedValue decoded = pending.record().decoded();
     if (key != null) {
-      var _ = ServiceResult.of(() -> lookup.acquire(key.registry(), key.schema(), 0));
+      var _ = lookup.acquireResult(key.registry(), key.schema(), 0);
     }
     if (value != null) {
-      var schema = ServiceResult.of(() -> lookup.acquire(value.registry(), value.schema(), 0));
+      var schema = lookup.acquireResult(value.registry(), value.schema(), 0);
       decoded = toJson(value, schema, ParsedSchema::toSmallJson);
       if (decoded == null) {
         return null;
@@ -347,7 +347,7 @@ public final class ValueDecoder {
   private @Nullable DecodedValue convert(Part part) {
     return toJson(
         part,
-        ServiceResult.of(() -> lookup.acquire(part.registry(), part.schema(), part.maxJsonBytes())),
+        lookup.acquireResult(part.registry(), part.schema(), part.maxJsonBytes()),
         (schema, payload) -> Optional.of(schema.toJson(payload)));
   }
 

@@ -82,7 +82,7 @@ public final class RemoteDataGroup {
   public <T> T queryLeader(LeaderQuery<T> query) {
     RemotePartitionReader remoteReader = currentReader().orElse(null);
     if (remoteReader == null) {
-      return DataGroup.noLeader(group.number());
+      throw DataGroup.noLeader(group.number());
     }
     try {
       remoteReader.ensurePolling();

@@ -136,7 +136,10 @@ public abstract class ClusterDataGroup implements DataGroup {
     LeaderReplica leader =
         !query.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
     try {
-      return leader == null ? DataGroup.noLeader(number()) : query.execute(leader);
+      if (leader == null) {
+        throw DataGroup.noLeader(number());
+      }
+      return query.execute(leader);
     } catch (BucketUnavailableException e) {
       throw TieredTopics.toError(e).exception();
     } catch (IOException e) {

@@ -3,11 +3,9 @@ package io.ottla.http.server;
 import io.ottla.cluster.api.SafeMode;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.BodyHandler;
-import io.ottla.platform.result.ServiceError;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -68,23 +66,16 @@ final class SafeModeRoutes {
       case BodyHandler.Buffered(var buffered, int maxBodyBytes) ->
           new BodyHandler.Buffered(
               request -> {
-                requireOff(safeMode);
+                safeMode.checkOff();
                 return buffered.handle(request);
               },
               maxBodyBytes);
       case BodyHandler.Streaming(var streaming) ->
           new BodyHandler.Streaming(
               (request, body) -> {
-                requireOff(safeMode);
+                safeMode.checkOff();
                 return streaming.handle(request, body);
               });
     };
-  }
-
-  private static void requireOff(SafeMode safeMode) {
-    Optional<ServiceError> error = safeMode.error();
-    if (error.isPresent()) {
-      throw error.get().exception();
-    }
   }
 }

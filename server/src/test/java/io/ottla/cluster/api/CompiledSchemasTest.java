@@ -3,7 +3,6 @@ package io.ottla.cluster.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.content.schema.ParsedSchema;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaRegistry;
@@ -32,8 +31,6 @@ class CompiledSchemasTest {
     SchemaRegistry registry =
         TestSchemas.with(
             SchemaRegistry.EMPTY, 1, "{'type':'enum','name':'E','symbols':['" + symbol + "']}");
-    return ServiceResult.of(() -> CompiledSchemas.get(registry, REFERRER))
-        .toOptional()
-        .orElseThrow();
+    return CompiledSchemas.get(registry, REFERRER);
   }
 }

@@ -42,8 +42,11 @@ public interface FakeDataGroup extends DataGroup {
   default <T> T queryLeader(LeaderQuery<T> query) {
     LeaderReplica replica =
         !query.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
+    if (replica == null) {
+      throw DataGroup.noLeader(number());
+    }
     try {
-      return replica == null ? DataGroup.noLeader(number()) : query.execute(replica);
+      return query.execute(replica);
     } catch (IOException e) {
       throw new ServiceException(ErrorCode.NOT_READY, "the leader failed to read: " + e);
     }

@@ -1,7 +1,6 @@
 package io.ottla.cluster.api;
 
 import io.ottla.content.schema.ParsedSchema;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaChange;
@@ -33,8 +32,7 @@ public final class TestSchemas {
   /** Removes a schema from the shared cache, and returns a reference to its parsed form. */
   public static WeakReference<ParsedSchema> evict(SchemaRegistry registry, int id) {
     RegisteredSchema schema = registry.schema(id).orElseThrow();
-    ParsedSchema parsed =
-        ServiceResult.of(() -> CompiledSchemas.get(registry, schema)).toOptional().orElseThrow();
+    ParsedSchema parsed = CompiledSchemas.get(registry, schema);
     CompiledSchemas.evict(registry, schema);
     return new WeakReference<>(parsed);
   }
