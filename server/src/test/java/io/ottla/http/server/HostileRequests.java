@@ -47,6 +47,13 @@ final class HostileRequests {
     return encode(sample.target(), "", sample.body().getBytes(ISO_8859_1));
   }
 
+  /** Returns the sample with a header and trailing spaces of the given size. */
+  byte[] padded(int bytes) {
+    String body = sample.body().isEmpty() ? "" : sample.body() + " ".repeat(bytes);
+    return encode(
+        sample.target(), "Padding: " + "p".repeat(bytes) + "\r\n", body.getBytes(ISO_8859_1));
+  }
+
   /** Returns the sample with its body padded to the route's limit. */
   byte[] largest() throws IOException {
     String body = sample.body().isEmpty() ? "{}" : sample.body();

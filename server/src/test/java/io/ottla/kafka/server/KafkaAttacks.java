@@ -79,7 +79,7 @@ public final class KafkaAttacks {
     return cases(samples(ApiKeys.PRODUCE, GROUP, -1));
   }
 
-  private static List<ApiCase> cases(SampleRequests samples) {
+  static List<ApiCase> cases(SampleRequests samples) {
     List<ApiCase> cases = new ArrayList<>(samples.allCases());
     Stream.concat(UNAUTHENTICATED_APIS.stream(), APIS_WITHOUT_PERMISSION.stream())
         .forEach(key -> cases.add(samples.ofCluster(key, apiOf(key).maxVersion())));

@@ -67,6 +67,11 @@ final class KafkaClusterFixture implements AutoCloseable {
     return new ListenerBroker(deployment.cluster(Optional.of("c1")), 1);
   }
 
+  /** Makes the broker advertise the port. */
+  void registerKafkaPort(int port) {
+    deployment.onlineClusters().getFirst().locator().ports().onBound(1, port);
+  }
+
   Services services() {
     return services;
   }

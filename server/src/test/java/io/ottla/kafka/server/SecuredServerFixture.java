@@ -42,7 +42,7 @@ import tools.jackson.databind.json.JsonMapper;
  * A single-broker cluster that serves both protocols to named principals. A principal's name is
  * also its password.
  */
-final class SecuredServerFixture implements AutoCloseable {
+public final class SecuredServerFixture implements AutoCloseable {
   private static final JsonMapper JSON = new JsonMapper();
 
   private final AuditLog auditLog = new AuditLog();
@@ -67,7 +67,8 @@ final class SecuredServerFixture implements AutoCloseable {
     }
   }
 
-  SecuredServerFixture(Path directory, Map<String, String> permissionsByName) throws IOException {
+  public SecuredServerFixture(Path directory, Map<String, String> permissionsByName)
+      throws IOException {
     this(directory, permissionsByName, /* autoCreateTopics= */ false);
   }
 
@@ -122,7 +123,7 @@ final class SecuredServerFixture implements AutoCloseable {
   }
 
   /** Sends an HTTP request that must succeed, and returns the response body. */
-  JsonNode ok(String caller, String line) throws IOException, InterruptedException {
+  public JsonNode ok(String caller, String line) throws IOException, InterruptedException {
     HttpResponse<String> response = http(caller, line);
     assertThat(response.statusCode()).as("%s: %s", line, response.body()).isBetween(200, 204);
     return JSON.readTree(response.body());
@@ -137,6 +138,17 @@ final class SecuredServerFixture implements AutoCloseable {
    */
   ByteBuffer kafkaWithoutResponse(String caller, int version, ApiMessage body) {
     return InMemoryRequests.exchange(kafka, cluster, caller, version, body);
+  }
+
+  public int httpPort() {
+    return http.port();
+  }
+
+  /** Starts the broker's Kafka listener on an ephemeral port, and returns that port. */
+  int listenForKafka() throws IOException {
+    int port = kafka.listen(cluster.listenerBroker(), 0).port();
+    cluster.registerKafkaPort(port);
+    return port;
   }
 
   ServingCluster servingCluster() {
