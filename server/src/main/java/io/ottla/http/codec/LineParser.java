@@ -2,9 +2,6 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.Json;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -23,20 +20,6 @@ public interface LineParser {
    */
   @Nullable Event parse(byte[] bytes, int from, int to);
 
-  /** Returns a parser that passes each event through a function, which may replace or reject it. */
-  default LineParser validatedBy(Function<Event, ServiceResult<Event>> function) {
-    return (bytes, from, to) -> {
-      Event parsed = parse(bytes, from, to);
-      if (parsed == null) {
-        return null;
-      }
-      return switch (function.apply(parsed)) {
-        case ServiceResult.Ok<Event>(Event event) -> event;
-        case ServiceResult.Rejected<Event>(ServiceError error) -> throw error.exception();
-      };
-    };
-  }
-
   /**
    * Returns the position of the first non-whitespace byte in {@code bytes[from, to)}, or {@code to}
    * if the line is blank.
@@ -54,7 +37,7 @@ public interface LineParser {
     return Json.skipTrailingWhitespace(bytes, from, to);
   }
 
-  /** Returns a parser that applies {@code transform} to each parsed event. */
+  /** Returns a parser that applies {@code transform} to each parsed event, which may reject it. */
   default LineParser andThen(UnaryOperator<Event> transform) {
     return (bytes, from, to) -> {
       Event event = parse(bytes, from, to);

@@ -24,7 +24,6 @@ import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.verification.CheckCluster;
 import io.ottla.service.admin.verification.CheckCursor;
-import io.ottla.service.admin.verification.ClusterCheck;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.time.Duration;
 import java.util.List;
@@ -119,7 +118,7 @@ public final class ClusterRoutes {
     boolean isSummary = SummaryView.isRequested(request.fields(Set.of(SummaryView.FIELD)));
     var clusters = services.describeClusters(request.permissions());
     String name = request.pathParameter(0);
-    ClusterDescription cluster = (isSummary ? clusters.summarize(name) : clusters.describe(name));
+    ClusterDescription cluster = isSummary ? clusters.summarize(name) : clusters.describe(name);
     return Reply.json(200, toJson(cluster));
   }
 
@@ -135,16 +134,10 @@ public final class ClusterRoutes {
     }
     int timeoutMs =
         fields.integer("timeout_ms", 1, MAX_CHECK_TIMEOUT_MS).orElse(DEFAULT_CHECK_TIMEOUT_MS);
-    ClusterCheck result =
-        services
-            .checkCluster()
-            .check(
-                new CheckCluster.CheckRequest(
-                    request.pathParameter(0),
-                    fields.text("topic"),
-                    cursor,
-                    Duration.ofMillis(timeoutMs)));
-    return Reply.json(200, CheckJson.of(result));
+    var check =
+        new CheckCluster.CheckRequest(
+            request.pathParameter(0), fields.text("topic"), cursor, Duration.ofMillis(timeoutMs));
+    return Reply.json(200, CheckJson.of(services.checkCluster().check(check)));
   }
 
   /** {@code PATCH /cluster/{name}}: changes the Kafka ports or adds brokers. */
@@ -160,12 +153,11 @@ public final class ClusterRoutes {
       throw fields.invalid("num_brokers", "cannot be combined with \"kafka_port\"");
     }
     String name = request.pathParameter(0);
-    return Reply.json(
-        200,
-        toJson(
-            (numBrokers.isPresent()
-                ? services.clusters().split(name, numBrokers.getAsInt(), allowsShorterIdWindow)
-                : services.clusters().alter(name, kafkaPort))));
+    ClusterDescription cluster =
+        numBrokers.isPresent()
+            ? services.clusters().split(name, numBrokers.getAsInt(), allowsShorterIdWindow)
+            : services.clusters().alter(name, kafkaPort);
+    return Reply.json(200, toJson(cluster));
   }
 
   /** Reads {@code kafka_port}. An explicit JSON {@code null} disables the Kafka ports. */

@@ -49,8 +49,7 @@ public final class FailureRoutes {
         services
             .failedEvents(request.permissions())
             .skip(fields.text("cluster"), request.pathParameter(0), parsePosition(fields));
-    return Reply.json(
-        200, new OffsetRoutes.CommitJson(result.consumerId(), result.group(), result.committed()));
+    return Reply.json(200, result);
   }
 
   private static EventPosition parsePosition(Fields fields) {

@@ -90,9 +90,9 @@ public final class HistoryRoutes {
               progress.consumed()));
     }
     History<TrafficSample> traffic =
-        (topic.isPresent()
+        topic.isPresent()
             ? historyService.topicTraffic(cluster, topic.get())
-            : historyService.clusterTraffic(cluster));
+            : historyService.clusterTraffic(cluster);
     return Reply.json(200, TrafficJson.of(traffic));
   }
 }

@@ -3,8 +3,6 @@ package io.ottla.http.handler;
 import static io.ottla.security.authorization.Action.CONSUME;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
@@ -14,8 +12,6 @@ import io.ottla.service.Services;
 import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
-import io.ottla.service.consumer.offset.CommitResult;
-import io.ottla.service.consumer.offset.CommitResult.Committed;
 import io.ottla.service.consumer.offset.OffsetsRequest;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.charset.StandardCharsets;
@@ -47,16 +43,6 @@ public final class OffsetRoutes {
         Route.listing("/offset", this::describe).onAnyNode().requires(DESCRIBE));
   }
 
-  /**
-   * The response to a commit or reset.
-   *
-   * @param consumerId omitted for a group reset
-   */
-  record CommitJson(
-      @JsonInclude(Include.NON_ABSENT) OptionalLong consumerId,
-      String group,
-      List<Committed> committed) {}
-
   /** {@code POST /offset}: commits a consumer's offsets or resets a group's offsets. */
   private Reply commit(Request request) {
     Fields fields = request.fields(COMMIT_FIELDS);
@@ -65,8 +51,7 @@ public final class OffsetRoutes {
         consumerId.isPresent()
             ? parseConsumerCommit(fields, consumerId.getAsLong())
             : parseReset(fields);
-    CommitResult result = services.commitOffsets(request.permissions()).commit(commitRequest);
-    return Reply.json(200, new CommitJson(result.consumerId(), result.group(), result.committed()));
+    return Reply.json(200, services.commitOffsets(request.permissions()).commit(commitRequest));
   }
 
   /** {@code DELETE /offset}: deletes a group's committed offsets in one topic. */

@@ -7,14 +7,12 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.routing.Request;
-import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
@@ -34,7 +32,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /** Routes that manage access tokens. Thread-safe. */
 public final class TokenRoutes {
@@ -56,15 +54,14 @@ public final class TokenRoutes {
 
   private final Tokens tokens;
 
-  private final Function<Permissions, ServiceResult<Permissions>> grantValidator;
+  private final Consumer<Permissions> grantValidator;
 
   /**
    * Creates the routes.
    *
    * @param grantValidator rejects permissions that this deployment cannot apply
    */
-  public TokenRoutes(
-      Tokens tokens, Function<Permissions, ServiceResult<Permissions>> grantValidator) {
+  public TokenRoutes(Tokens tokens, Consumer<Permissions> grantValidator) {
     this.grantValidator = grantValidator;
     this.tokens = tokens;
   }
@@ -80,8 +77,8 @@ public final class TokenRoutes {
   Reply create(Request request) {
     Fields fields = request.fields(CREATE_FIELDS);
     String name = fields.requiredText("name");
-    Permissions permissions =
-        RequestHandler.orProblem(grantValidator.apply(parsePermissions(fields)));
+    Permissions permissions = parsePermissions(fields);
+    grantValidator.accept(permissions);
     OptionalLong lifetimeMs = fields.longInteger("lifetime_ms", 1000, MAX_LIFETIME_MS);
     Optional<Duration> lifetime =
         lifetimeMs.isPresent()

@@ -2,7 +2,6 @@ package io.ottla.http.handler;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.http.codec.Fields;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicRequest.ConfigChange;
 import io.ottla.service.admin.TopicSettings;
 import io.ottla.state.metadata.CleanupPolicy;
@@ -81,9 +80,9 @@ final class TopicFields {
     UnaryOperator<TopicConfig> typedFields = typedFields(fields);
     Map<String, Optional<String>> configs = fields.scalars(TopicSettings.FIELD);
     return current -> {
-      TopicConfig config =
-          ServiceResult.of(() -> applyConfigs(configs, current)).map(typedFields).orThrow();
-      return requireOverrides(configs, current, config);
+      TopicConfig config = typedFields.apply(applyConfigs(configs, current));
+      requireOverrides(configs, current, config);
+      return config;
     };
   }
 
@@ -119,22 +118,20 @@ final class TopicFields {
 
   private static TopicConfig applyConfigs(
       Map<String, Optional<String>> configs, TopicConfig current) {
-    ServiceResult<TopicConfig> result = ServiceResult.ok(current);
+    TopicConfig config = current;
     for (Map.Entry<String, Optional<String>> entry : configs.entrySet()) {
       String name = entry.getKey();
       Optional<String> value = entry.getValue();
-      result =
-          result.then(
-              config ->
-                  value.isPresent()
-                      ? ServiceResult.of(() -> TopicSettings.set(config, name, value.get()))
-                      : ServiceResult.of(() -> TopicSettings.find(name)).map(config::without));
+      config =
+          value.isPresent()
+              ? TopicSettings.set(config, name, value.get())
+              : config.without(TopicSettings.find(name));
     }
-    return result.orThrow();
+    return config;
   }
 
   /** Fails if a typed field has replaced an override that the same request has changed. */
-  private static TopicConfig requireOverrides(
+  private static void requireOverrides(
       Map<String, Optional<String>> configs, TopicConfig before, TopicConfig config) {
     Map<String, String> previous = before.overridesByName();
     Map<String, String> stored = config.overridesByName();
@@ -143,11 +140,10 @@ final class TopicFields {
       if (given != null
           && !given.equals(stored.get(entry.getKey()))
           && !given.equals(previous.get(entry.getKey()))) {
-        return TopicSettings.invalid(
+        TopicSettings.invalid(
             entry.getKey(), "contradicts the field for the same setting: remove one of them");
       }
     }
-    return config;
   }
 
   /** Returns the number of bytes to retain: at least 1, or -1 for unlimited. */

@@ -25,8 +25,7 @@ import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.offset.CommitRequest;
@@ -133,12 +132,12 @@ public final class TransactionRoutes {
             producer,
             key,
             Duration.ofMillis(fields.integer("timeout_ms", 1, 60_000).orElse(10_000)));
-    CommittedTransaction result =
-        switch (ServiceResult.of(() -> execute(request, fields, transaction))) {
-          case ServiceResult.Ok<CommittedTransaction>(var committed) -> committed;
-          case ServiceResult.Rejected<CommittedTransaction>(ServiceError error) ->
-              throw (error.mayHaveAppended() ? error : error.notAppended()).exception();
-        };
+    CommittedTransaction result;
+    try {
+      result = execute(request, fields, transaction);
+    } catch (ServiceException e) {
+      throw e.error().mayHaveAppended() ? e : e.error().notAppended().exception();
+    }
     return Reply.json(
         result.isReadable() ? 201 : 202,
         new TransactionJson(
@@ -177,12 +176,11 @@ public final class TransactionRoutes {
       return service.accept(transaction, queue, leases).orThrow();
     }
     if (commitsOffsets) {
-      var offsetCommit =
-          OffsetRoutes.parseCommit(
-              fields,
-              fields
-                  .longInteger("consumer_id", 1, Long.MAX_VALUE)
-                  .orElseThrow(() -> fields.missing("consumer_id")));
+      long consumerId =
+          fields
+              .longInteger("consumer_id", 1, Long.MAX_VALUE)
+              .orElseThrow(() -> fields.missing("consumer_id"));
+      var offsetCommit = OffsetRoutes.parseCommit(fields, consumerId);
       if (offsetCommit instanceof CommitRequest.Position) {
         throw fields.missing("cursor");
       }
@@ -226,22 +224,21 @@ public final class TransactionRoutes {
     Fields fields = request.fields(Set.of("cluster", "limit", "cursor"));
     PageRequest requested = PAGING.parse(fields);
     Optional<String> clusterName = fields.text("cluster");
-    List<OpenTransactionJson> transactions = new ArrayList<>();
-    for (ServingCluster cluster :
+    List<ServingCluster> clusters =
         clusterName.isEmpty()
             ? service.resolver().clusters()
-            : List.of(service.resolver().cluster(clusterName))) {
-      service
-          .list(cluster)
-          .forEach(
-              transaction ->
-                  transactions.add(
-                      new OpenTransactionJson(
-                          transaction.id().name(),
-                          cluster.name(),
-                          transaction.startedAt(),
-                          transaction.id().timeoutMs(),
-                          transaction.partitions())));
+            : List.of(service.resolver().cluster(clusterName));
+    List<OpenTransactionJson> transactions = new ArrayList<>();
+    for (ServingCluster cluster : clusters) {
+      for (var transaction : service.list(cluster)) {
+        transactions.add(
+            new OpenTransactionJson(
+                transaction.id().name(),
+                cluster.name(),
+                transaction.startedAt(),
+                transaction.id().timeoutMs(),
+                transaction.partitions()));
+      }
     }
     Page<OpenTransactionJson> page =
         requested.select(
@@ -251,11 +248,7 @@ public final class TransactionRoutes {
   }
 
   private Reply abort(Request request) {
-    ServingCluster cluster =
-        services
-            .describeTransactions(request.permissions())
-            .resolver()
-            .cluster(request.fields(Set.of("cluster")).text("cluster"));
+    ServingCluster cluster = findCluster(request, request.fields(Set.of("cluster")));
     services.kafkaTransactions(request.permissions()).abort(cluster, request.pathParameter(0));
     return Reply.noContent();
   }
@@ -272,12 +265,13 @@ public final class TransactionRoutes {
       throw fields.invalid(field, "must have 1 to 249 printable characters");
     }
     long minIdleMs = fields.longInteger("idle_ms", 0, Long.MAX_VALUE).orElse(0);
-    ServingCluster cluster =
-        services
-            .describeTransactions(request.permissions())
-            .resolver()
-            .cluster(fields.text("cluster"));
+    ServingCluster cluster = findCluster(request, fields);
     services.kafkaTransactions(request.permissions()).deleteIds(cluster, name, isPrefix, minIdleMs);
     return Reply.noContent();
+  }
+
+  private ServingCluster findCluster(Request request, Fields fields) {
+    DescribeTransactions service = services.describeTransactions(request.permissions());
+    return service.resolver().cluster(fields.text("cluster"));
   }
 }

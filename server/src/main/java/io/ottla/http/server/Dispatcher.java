@@ -37,7 +37,6 @@ import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.MemoryPool;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -279,7 +278,7 @@ final class Dispatcher {
               .call(
                   () -> {
                     writeStream(streamed, exchange.writer);
-                    return Done.DONE;
+                    return null;
                   });
     }
   }

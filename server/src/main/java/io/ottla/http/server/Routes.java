@@ -37,7 +37,6 @@ import io.ottla.http.handler.webhook.WebhookRoutes;
 import io.ottla.http.handler.webhook.incoming.IncomingWebhookRoutes;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
@@ -115,10 +114,7 @@ final class Routes {
     routes.addAll(health(services.readiness(), warnings).routes());
     tokens.ifPresent(
         tokenStore ->
-            routes.addAll(
-                new TokenRoutes(
-                        tokenStore, arg0 -> ServiceResult.of(() -> services.validateGrants(arg0)))
-                    .routes()));
+            routes.addAll(new TokenRoutes(tokenStore, services::validateGrants).routes()));
     GetConsole console = new GetConsole(ConsoleFiles.loadFromClassPath());
     routes.add(Route.of("GET", RouteTable.CONSOLE, console).allowAnonymous().onAnyNode());
     routes.add(Route.of("GET", "/console/{file}", console).allowAnonymous().onAnyNode());

@@ -20,7 +20,7 @@ import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupVerifier;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.http.api.DamagedBucket.Damage;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.transaction.KafkaTransactions;
@@ -168,16 +168,8 @@ class BucketDamageModelTest {
   }
 
   private void assertVerifies() {
-    assertThat(
-            ServiceResult.of(
-                () ->
-                    BackupVerifier.verify(
-                        bucket.objects.copy(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        scratch,
-                        RestoreProgress.NONE)))
-        .isInstanceOf(ServiceResult.Ok.class);
+    BackupVerifier.verify(
+        bucket.objects.copy(), Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE);
   }
 
   /** Leaves a snapshot, and two restore points with WAL after it. Returns the id of topic t. */
@@ -238,11 +230,9 @@ class BucketDamageModelTest {
     Topic topic = cluster.view().topic("other").orElseThrow();
     var init =
         new InitProducer(Owner.ANONYMOUS, Optional.empty(), KafkaTransactions.MAX_TIMEOUT_MS);
-    TransactionalId created =
-        awaitId(() -> ServiceResult.of(() -> transactions.initProducer(cluster, "id", init)));
+    TransactionalId created = awaitId(() -> transactions.initProducer(cluster, "id", init));
     var begin = new AddParticipants(created.producer(), new TreeSet<>(Set.of(1)), true);
-    TransactionalId id =
-        awaitId(() -> ServiceResult.of(() -> transactions.addParticipants(cluster, "id", begin)));
+    TransactionalId id = awaitId(() -> transactions.addParticipants(cluster, "id", begin));
     var append =
         new DataCommand.Append(
             topic.id(),
@@ -251,14 +241,14 @@ class BucketDamageModelTest {
             Optional.of(new DedupToken.OfBatch(false, id.transactionNumber(), Owner.ANONYMOUS)));
     assertThat(cluster.dataGroup(topic, 0).accumulator().submitAndAwait(List.of(append)))
         .isEqualTo(CommandResult.DONE);
-    var _ = awaitId(() -> ServiceResult.of(() -> transactions.initProducer(cluster, "id", init)));
+    var _ = awaitId(() -> transactions.initProducer(cluster, "id", init));
   }
 
   /** Repeats a request while the previous transaction is still ending. */
-  private static TransactionalId awaitId(Supplier<ServiceResult<TransactionOutcome>> request) {
+  private static TransactionalId awaitId(Supplier<TransactionOutcome> request) {
     return await()
-        .until(
-            () -> request.get().toOptional().flatMap(TransactionOutcome::id), Optional::isPresent)
+        .ignoreExceptionsInstanceOf(ServiceException.class)
+        .until(() -> request.get().id(), Optional::isPresent)
         .orElseThrow();
   }
 

@@ -8,9 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.BackupVerifier;
-import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.http.api.DamagedBucket.Damage;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
@@ -37,12 +35,7 @@ class BucketDamageTest {
   @TempDir private Path scratch;
 
   private void assertVerifies(ObjectStore store) {
-    ServiceResult<RestorePointSummary> result =
-        ServiceResult.of(
-            () ->
-                BackupVerifier.verify(
-                    store, Optional.empty(), Optional.empty(), scratch, (_, _, _) -> {}));
-    assertThat(result).isInstanceOf(ServiceResult.Ok.class);
+    BackupVerifier.verify(store, Optional.empty(), Optional.empty(), scratch, (_, _, _) -> {});
   }
 
   @Test
@@ -191,12 +184,7 @@ class BucketDamageTest {
       topic.awaitReadableFrom(TieredTopic.CLOSED_EVENTS);
       topic.read("offset=10").problem(503, "bucket_unavailable");
 
-      assertThat(
-              ServiceResult.of(() -> DamagedBucket.archiverOf(server).checkForDamage())
-                  .toOptional()
-                  .orElseThrow()
-                  .objects())
-          .isEmpty();
+      assertThat(DamagedBucket.archiverOf(server).checkForDamage().objects()).isEmpty();
     }
   }
 
@@ -249,16 +237,7 @@ class BucketDamageTest {
   }
 
   private void copyTo(ObjectStore target) {
-    assertThat(
-            ServiceResult.of(
-                () ->
-                    BackupCopier.copy(
-                        bucket.objects,
-                        target,
-                        Optional.empty(),
-                        Optional.empty(),
-                        (_, _, _) -> {},
-                        _ -> {})))
-        .isInstanceOf(ServiceResult.Ok.class);
+    BackupCopier.copy(
+        bucket.objects, target, Optional.empty(), Optional.empty(), (_, _, _) -> {}, _ -> {});
   }
 }

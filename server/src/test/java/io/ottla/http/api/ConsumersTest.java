@@ -2,7 +2,6 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.ClockReading;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -160,12 +159,7 @@ class ConsumersTest {
     long second =
         createConsumer("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
     // Activity is timed by the cluster's clock, whose milliseconds begin later than the system's.
-    ClockReading start =
-        ServiceResult.of(() -> server.deployment().cluster(Optional.of("c1")))
-            .toOptional()
-            .orElseThrow()
-            .clock()
-            .now();
+    ClockReading start = server.deployment().cluster(Optional.of("c1")).clock().now();
     long startMs = start.toWallMs(start.guardedMs());
     api.post("/consumer/" + first + "/heartbeat", "").ok(200);
     api.post("/consumer/" + second + "/heartbeat", "").ok(200);

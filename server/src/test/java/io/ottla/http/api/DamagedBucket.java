@@ -1,6 +1,7 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
@@ -8,7 +9,6 @@ import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
@@ -133,10 +133,7 @@ final class DamagedBucket {
     TieredTopic.eventually(
         () -> {
           archiverOf(server).requestSnapshot(group);
-          if (!(ServiceResult.of(() -> archiverOf(server).backUpNow(false))
-              instanceof ServiceResult.Ok<RestorePoint>(RestorePoint point))) {
-            throw new AssertionError("the backup has failed");
-          }
+          RestorePoint point = assertDoesNotThrow(() -> archiverOf(server).backUpNow(false));
           assertThat(point.groups())
               .filteredOn(cut -> cut.group() == group)
               .singleElement()

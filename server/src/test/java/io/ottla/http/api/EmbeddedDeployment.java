@@ -13,7 +13,6 @@ import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -185,13 +184,9 @@ final class EmbeddedDeployment implements AutoCloseable {
   private static Map<String, Filter> namedFilters() {
     return Map.of(
         "mine",
-        ServiceResult.of(() -> Filter.compileForGrant("key == auth.sub"))
-            .toOptional()
-            .orElseThrow(),
+        Filter.compileForGrant("key == auth.sub"),
         "team",
-        ServiceResult.of(() -> Filter.compileForGrant("value.team in auth.teams"))
-            .toOptional()
-            .orElseThrow());
+        Filter.compileForGrant("value.team in auth.teams"));
   }
 
   Services services() {

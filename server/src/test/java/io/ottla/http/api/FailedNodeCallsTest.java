@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,7 +14,6 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.membership.PeerServices;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.MetadataCommand;
@@ -26,7 +26,6 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Supplier;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -35,6 +34,7 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
@@ -103,7 +103,7 @@ class FailedNodeCallsTest {
 
   @Test
   void failedQueueQueryIsNotReportedAsAMissingLeader() {
-    assertRejectedWithCause(() -> ServiceResult.of(() -> queue().counts()));
+    assertRejectedWithCause(() -> queue().counts());
     assertReportsCause("/queue/q/jobs?state=dead");
   }
 
@@ -111,17 +111,14 @@ class FailedNodeCallsTest {
   void delayOfAReleaseIsNotAcceptedUnchecked() {
     var release = new Ack(AckType.RELEASE, 1, 0, 1, 1_000, "");
 
-    assertRejectedWithCause(
-        () -> ServiceResult.of(() -> queue().partitions().getFirst().validate(List.of(release))));
+    assertRejectedWithCause(() -> queue().partitions().getFirst().validate(List.of(release)));
   }
 
   @Test
   void failedAcknowledgementReportsItsCause() {
     var release = new Ack(AckType.RELEASE, 1, 0, 1);
 
-    assertThat(
-            ServiceResult.of(() -> queue().partitions().getFirst().ack(List.of(release)))
-                .toString())
+    assertThat(errorOf(() -> queue().partitions().getFirst().ack(List.of(release))).detail())
         .contains(CAUSE);
   }
 
@@ -144,12 +141,7 @@ class FailedNodeCallsTest {
   void failedDeletionOfProducersReportsItsCause() {
     assertRejectedWithCause(
         () ->
-            ServiceResult.of(
-                () ->
-                    cluster()
-                        .maintenance()
-                        .producerExpiry()
-                        .expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO)));
+            cluster().maintenance().producerExpiry().expireOwnedBy(Owner.ANONYMOUS, Duration.ZERO));
   }
 
   @Test
@@ -176,7 +168,7 @@ class FailedNodeCallsTest {
     assertThat(List.of("/events?topic=missing&partition=0", "/queue/missing/jobs?state=dead"))
         .allSatisfy(path -> assertThat(nodes.api(4).get(path).text()).contains(CAUSE));
     var command = new MetadataCommand.RegisterProducer("p", Owner.ANONYMOUS);
-    assertThat(ServiceResult.of(() -> cluster().submit(command, HangTimeout.DURATION)).toString())
+    assertThat(errorOf(() -> cluster().submit(command, HangTimeout.DURATION)).detail())
         .contains(CAUSE);
   }
 
@@ -203,8 +195,8 @@ class FailedNodeCallsTest {
             assertThat(nodes.api(4).get(path).text()).as(path).contains("node_call_failed", CAUSE));
   }
 
-  private static void assertRejectedWithCause(Supplier<ServiceResult<?>> request) {
-    eventually(() -> assertThat(request.get().toString()).contains("NODE_CALL_FAILED", CAUSE));
+  private static void assertRejectedWithCause(Executable request) {
+    eventually(() -> assertThat(errorOf(request).toString()).contains("NODE_CALL_FAILED", CAUSE));
   }
 
   private static Cluster cluster() {

@@ -1,7 +1,8 @@
 package io.ottla.http.api;
 
-import static io.ottla.cluster.runtime.TestDeployment.error;
+import org.jspecify.annotations.Nullable;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
@@ -9,9 +10,7 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.TopicRequest;
@@ -108,29 +107,23 @@ class FirstClusterOnNodesTest {
     var first = startAndAwaitBlocked(this::ensureCluster);
     var applied =
         startAndAwaitBlocked(
-            () ->
-                ServiceResult.of(
-                    () ->
-                        services
-                            .manifests(Permissions.ALL)
-                            .apply(Optional.empty(), manifest, false)));
-    var created =
-        startAndAwaitBlocked(
-            () -> ServiceResult.of(() -> new Topics(controller).create(topic("t"))));
+            () -> services.manifests(Permissions.ALL).apply(Optional.empty(), manifest, false));
+    var created = startAndAwaitBlocked(() -> new Topics(controller).create(topic("t")));
 
     freeDefaultDirectory();
 
-    TestDeployment.value(first.get());
-    assertThat(TestDeployment.value(applied.get())).hasSize(1);
-    TestDeployment.value(created.get());
+    first.get();
+    assertThat(applied.get()).hasSize(1);
+    created.get();
   }
 
   private static TopicRequest topic(String name) {
     return TopicRequest.of(Optional.empty(), name, OptionalInt.empty(), config -> config);
   }
 
-  private ServiceResult<Done> ensureCluster() {
-    return ServiceResult.ofVoid(() -> controller.creator().ensureCluster(Optional.empty()));
+  private @Nullable Void ensureCluster() {
+    controller.creator().ensureCluster(Optional.empty());
+    return null;
   }
 
   @Test
@@ -139,7 +132,10 @@ class FirstClusterOnNodesTest {
 
     controller.deleteCluster(ClusterCreator.MAIN);
 
-    assertThat(error(first.get()).detail()).endsWith("has deleted it");
+    assertThatThrownBy(first::get)
+        .cause()
+        .isInstanceOf(ServiceException.class)
+        .hasMessageEndingWith("has deleted it");
     controller.createCluster(OTHER);
     assertThat(controller.onlineClusters()).extracting(Cluster::name).containsExactly("other");
   }

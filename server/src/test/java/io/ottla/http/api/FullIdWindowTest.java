@@ -9,7 +9,6 @@ import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.producer.IdWindow;
@@ -74,10 +73,7 @@ class FullIdWindowTest {
   @Order(1)
   void memoryOfTheReplicasLimitsTheIds() {
     StateUsage ids =
-        ServiceResult.of(() -> dataGroup().queryLeader(new LeaderQuery.ReportUsage()))
-            .toOptional()
-            .orElseThrow()
-            .stream()
+        dataGroup().queryLeader(new LeaderQuery.ReportUsage()).stream()
             .filter(usage -> usage.kind() == StateKind.EVENT_IDS)
             .findAny()
             .orElseThrow();

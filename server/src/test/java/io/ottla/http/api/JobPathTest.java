@@ -10,6 +10,7 @@ import io.ottla.cluster.membership.Build;
 import io.ottla.cluster.membership.PeerServices;
 import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.WaitingClient;
@@ -255,10 +256,12 @@ class JobPathTest {
     return intercept(
         DataGroup.class,
         group,
-        (method, result) ->
-            method.equals("queryLeader") && leaderQueries.incrementAndGet() == rejectedQuery
-                ? ServiceResult.rejected(ErrorCode.NO_LEADER, "the leader has changed")
-                : result);
+        (method, result) -> {
+          if (method.equals("queryLeader") && leaderQueries.incrementAndGet() == rejectedQuery) {
+            throw new ServiceException(ErrorCode.NO_LEADER, "the leader has changed");
+          }
+          return result;
+        });
   }
 
   /**

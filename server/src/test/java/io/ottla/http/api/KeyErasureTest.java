@@ -13,7 +13,6 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.Outboxes;
@@ -559,10 +558,7 @@ class KeyErasureTest {
     }
     try (var recovery =
         OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
-      assertThat(
-              ServiceResult.of(
-                  () -> recovery.recoverGroup("c", group.number(), OptionalInt.of(1), true)))
-          .isInstanceOf(ServiceResult.Ok.class);
+      recovery.recoverGroup("c", group.number(), OptionalInt.of(1), true);
     }
   }
 

@@ -11,6 +11,7 @@ import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -312,11 +313,11 @@ class LostCellTest {
     }
     Cluster host =
         nodes.deployment(cluster().locator().nodeOf(survivor)).onlineClusters().getFirst();
-    var _ =
-        ServiceResult.ofVoid(
-            () ->
-                host.locator()
-                    .startOrStop(host.broker(survivor).orElseThrow(), BrokerAction.START));
+    try {
+      host.locator().startOrStop(host.broker(survivor).orElseThrow(), BrokerAction.START);
+    } catch (ServiceException _) {
+      // The broker's groups have lost their majority, so the start may not be confirmed.
+    }
   }
 
   private FutureTask<Boolean> startEmpty(int node) throws IOException {

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.testkit.HangTimeout;
 import java.nio.file.Path;
@@ -72,8 +71,7 @@ class LostQuorumTest {
       Cluster cluster = nodes.deployment(1).onlineClusters().getFirst();
       var split = new MetadataCommand.SplitCells(cluster.identity().split(2, clock.millis()));
 
-      assertThat(ServiceResult.of(() -> cluster.submit(split, HangTimeout.DURATION)))
-          .isInstanceOf(ServiceResult.Ok.class);
+      cluster.submit(split, HangTimeout.DURATION);
 
       eventually(
           () ->

@@ -1,9 +1,11 @@
 package io.ottla.http.api;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
@@ -83,14 +85,13 @@ class ManyWebhooksTest {
   void listDoesNotWaitForAWebhookThatWasDeletedMeanwhile() {
     createWebhookWithTopic("deleted");
     ServedQueue webhook = find("deleted");
-    assertThat(ServiceResult.ofVoid(() -> queues().delete(webhook, true)).toOptional()).isPresent();
-    await().until(() -> ServiceResult.of(() -> webhook.counts()).toOptional().isEmpty());
+    queues().delete(webhook, true);
+    await().until(() -> ServiceResult.of(webhook::counts).toOptional().isEmpty());
 
-    var result =
-        (ServiceResult.Rejected<?>)
-            ServiceResult.of(() -> ServedQueue.batched(List.of(webhook)).getFirst().awaitReady());
+    ServiceError error =
+        errorOf(() -> ServedQueue.batched(List.of(webhook)).getFirst().awaitReady());
 
-    assertThat(result.error().code()).isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
+    assertThat(error.code()).isEqualTo(ErrorCode.QUEUE_NOT_FOUND);
   }
 
   /** Creates a webhook for the key "a", whose endpoint responds with 404. */
@@ -107,7 +108,7 @@ class ManyWebhooksTest {
   }
 
   private static ServedQueue find(String name) {
-    return ServiceResult.of(() -> queues().find(Optional.empty(), name)).toOptional().orElseThrow();
+    return queues().find(Optional.empty(), name);
   }
 
   private static long countOf(String webhook, String field) {

@@ -187,9 +187,7 @@ class PrefixErasureTest {
         new AddParticipants(
             initProducer(batch).producer(), new TreeSet<>(topic.groupOfPartition()), true);
     TransactionalId id =
-        onCoordinator(
-            (service, cluster) ->
-                ServiceResult.of(() -> service.addParticipants(cluster, batch.name(), begin)));
+        onCoordinator((service, cluster) -> service.addParticipants(cluster, batch.name(), begin));
     for (int partition = 0; partition < PARTITIONS; partition++) {
       // Reads show only JSON in the field "value".
       String[] values =
@@ -215,19 +213,20 @@ class PrefixErasureTest {
   private TransactionalId initProducer(Batch batch) {
     var init =
         new InitProducer(Owner.ANONYMOUS, Optional.empty(), KafkaTransactions.MAX_TIMEOUT_MS);
-    return onCoordinator(
-        (service, cluster) ->
-            ServiceResult.of(() -> service.initProducer(cluster, batch.name(), init)));
+    return onCoordinator((service, cluster) -> service.initProducer(cluster, batch.name(), init));
   }
 
   /** Tries a request on each node, until it reaches the transaction's coordinator. */
   private TransactionalId onCoordinator(
-      BiFunction<KafkaTransactions, ServingCluster, ServiceResult<TransactionOutcome>> request) {
+      BiFunction<KafkaTransactions, ServingCluster, TransactionOutcome> request) {
     return eventually()
         .until(
             () ->
                 nodes.ids().stream()
-                    .map(node -> request.apply(transactions(node), cluster(node)))
+                    .map(
+                        node ->
+                            ServiceResult.of(
+                                () -> request.apply(transactions(node), cluster(node))))
                     .flatMap(result -> result.toOptional().flatMap(TransactionOutcome::id).stream())
                     .findFirst(),
             Optional::isPresent)

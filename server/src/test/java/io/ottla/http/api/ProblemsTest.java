@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.monitoring.ProblemScope;
 import java.io.IOException;
@@ -187,14 +186,10 @@ class ProblemsTest {
 
   private static List<String> namesSeenBy(String permissions) {
     var everything = new ProblemScope(Optional.empty(), Optional.empty(), Optional.empty());
-    return ServiceResult.of(
-            () ->
-                server
-                    .services()
-                    .describeProblems(Permissions.parse(permissions))
-                    .list(everything, List.of("insecure")))
-        .toOptional()
-        .orElseThrow()
+    return server
+        .services()
+        .describeProblems(Permissions.parse(permissions))
+        .list(everything, List.of("insecure"))
         .problems()
         .stream()
         .map(problem -> problem.resource().name())

@@ -9,7 +9,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.management.ThreadMXBean;
 import io.ottla.content.schema.WireFormat;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.KeyOrder;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
@@ -274,12 +273,7 @@ class ReadByKeyTest {
               false,
               order,
               new ReadLimits(count, 1 << 24, Duration.ZERO));
-      TopicEvents page =
-          switch (ServiceResult.of(
-              () -> deployment.services().pollTopic(Permissions.ALL).poll(request))) {
-            case ServiceResult.Ok<TopicEvents>(TopicEvents events) -> events;
-            case ServiceResult.Rejected<TopicEvents>(var error) -> throw new AssertionError(error);
-          };
+      TopicEvents page = deployment.services().pollTopic(Permissions.ALL).poll(request);
       for (PartitionRecords partition : page.records()) {
         for (StoredRecord record : partition.records()) {
           values.add(Integer.valueOf(UTF_8.decode(record.value().duplicate()).toString()));

@@ -21,7 +21,6 @@ import io.ottla.content.filter.ReadFilter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.QuotaTracker;
@@ -207,15 +206,8 @@ class ReadGrantTest {
 
   @Test
   void onlyTheKeysOfItsGrantNarrowARead() {
-    var granted =
-        ServiceResult.of(() -> Filter.compileForGrant("key == auth.sub"))
-            .toOptional()
-            .orElseThrow()
-            .withClaims(Map.of("sub", "ada"));
-    var team =
-        ServiceResult.of(() -> Filter.compileForGrant("value.team == 'red'"))
-            .toOptional()
-            .orElseThrow();
+    var granted = Filter.compileForGrant("key == auth.sub").withClaims(Map.of("sub", "ada"));
+    var team = Filter.compileForGrant("value.team == 'red'");
     List<IndexQuery> queries = new ArrayList<>();
     KeyIndex index =
         (_, _, query, from, to, _) -> {

@@ -9,7 +9,6 @@ import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.TestBucketSettings;
@@ -252,9 +251,7 @@ class ResentRequestsTest {
 
     loseAllButAnOldReplica(replica);
     try (var recovery = OfflineRecovery.open(List.of(directory), disk, InstantSource.system())) {
-      assertThat(
-              ServiceResult.of(() -> recovery.recoverGroup("c1", group, OptionalInt.of(1), true)))
-          .isInstanceOf(ServiceResult.Ok.class);
+      recovery.recoverGroup("c1", group, OptionalInt.of(1), true);
     }
     restart();
 

@@ -17,6 +17,7 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupSelector;
@@ -634,7 +635,7 @@ class RestoreTest {
   }
 
   private static void eventually(Runnable assertion) {
-    await().untilAsserted(assertion::run);
+    await().ignoreExceptionsInstanceOf(ServiceException.class).untilAsserted(assertion::run);
   }
 
   private void copyAndVerify(ObjectStore from, ObjectStore to) {

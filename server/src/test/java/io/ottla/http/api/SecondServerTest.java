@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
@@ -69,18 +68,8 @@ class SecondServerTest {
     try (var production = open("production", store)) {
       createHistory(production.api());
     }
-    assertThat(
-            ServiceResult.of(
-                    () ->
-                        BackupCopier.copy(
-                            store,
-                            copy,
-                            Optional.empty(),
-                            Optional.empty(),
-                            RestoreProgress.NONE,
-                            _ -> {}))
-                .toOptional())
-        .isPresent();
+    BackupCopier.copy(
+        store, copy, Optional.empty(), Optional.empty(), RestoreProgress.NONE, _ -> {});
     List<ObjectInfo> before = copy.list("");
 
     try (var replacement = open("replacement", copy)) {

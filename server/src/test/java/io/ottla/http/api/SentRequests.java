@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import tools.jackson.databind.JsonNode;
 
@@ -60,8 +62,7 @@ final class SentRequests {
     post("/incoming-webhook", webhook + ",'secret':'" + SECRET + "'}").ok(201);
     httpProducer = post("/producer", "{'name':'p'}").ok(201).required("producer_id").asLong();
     var producerIds = server.get().services().allocateProducerId(Permissions.ALL);
-    kafkaProducer =
-        awaitValue(() -> ServiceResult.of(() -> producerIds.allocate(cluster().name())));
+    kafkaProducer = awaitValue(() -> producerIds.allocate(cluster().name()));
   }
 
   void createTopic(String name) {
@@ -189,8 +190,8 @@ final class SentRequests {
     return await().until(attempt::get, outcome -> outcome != null);
   }
 
-  private static <T> T awaitValue(Supplier<ServiceResult<T>> attempt) {
-    return await().until(() -> attempt.get().toOptional(), Optional::isPresent).orElseThrow();
+  private static <T> T awaitValue(Callable<T> attempt) {
+    return await().ignoreExceptionsInstanceOf(ServiceException.class).until(attempt, _ -> true);
   }
 
   private String takeJob() {
@@ -215,16 +216,10 @@ final class SentRequests {
     var init =
         new InitProducer(Owner.ANONYMOUS, Optional.empty(), KafkaTransactions.MAX_TIMEOUT_MS);
     ProducerKey producer =
-        awaitValue(() -> ServiceResult.of(() -> kafka().initProducer(cluster(), name, init)))
-            .id()
-            .orElseThrow()
-            .producer();
+        awaitValue(() -> kafka().initProducer(cluster(), name, init)).id().orElseThrow().producer();
     int group = topic().groupOfPartition().getFirst();
     long number =
-        awaitValue(
-                () ->
-                    ServiceResult.of(
-                        () -> kafka().acquireWritePermit(cluster(), name, producer, group, true)))
+        awaitValue(() -> kafka().acquireWritePermit(cluster(), name, producer, group, true))
             .transactionNumber();
     Supplier<ByteBuffer> batch =
         () -> KafkaBatches.transactional(producer.producerId(), producer.epoch(), 0, quote(name));

@@ -4,6 +4,7 @@ import static io.ottla.http.api.TieredTopic.eventually;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.membership.Build;
@@ -11,7 +12,6 @@ import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.state.metadata.CleanupPolicy;
@@ -153,8 +153,7 @@ class TieredStorageLifecycleTest {
           () ->
               assertThat(original.committedSnapshot(1).orElseThrow().partitions())
                   .allMatch(partition -> partition.files().size() <= 1));
-      assertThat(ServiceResult.ofVoid(() -> server.deployment().deleteCluster("c1")).toOptional())
-          .isPresent();
+      server.deployment().deleteCluster("c1");
       loseFirstSegment();
 
       assertThat(api.restore("drill=true", "{}").text()).contains("damaged_backup");
@@ -237,8 +236,7 @@ class TieredStorageLifecycleTest {
               stored.config().withCleanupPolicy(CleanupPolicy.COMPACT),
               1,
               stored.groupOfPartition().getFirst());
-      assertThat(ServiceResult.of(() -> cluster.submit(alter, HangTimeout.DURATION)).toOptional())
-          .isPresent();
+      cluster.submit(alter, HangTimeout.DURATION);
 
       eventually(() -> assertThat(topic.sizes("remote_bytes")).containsOnly(0L));
       topic.awaitReadableFrom(0);
@@ -308,17 +306,8 @@ class TieredStorageLifecycleTest {
       awaitEqualReplicas(api);
       eventually(
           () ->
-              assertThat(
-                      ServiceResult.of(
-                              () ->
-                                  nodes
-                                      .deployment(1)
-                                      .onlineClusters()
-                                      .getFirst()
-                                      .backup()
-                                      .backUpNow(false))
-                          .toOptional())
-                  .isPresent());
+              assertDoesNotThrow(
+                  () -> nodes.deployment(1).onlineClusters().getFirst().backup().backUpNow(false)));
 
       topic.awaitOffloaded();
       assertThat(bucket.requests().stream().filter(transfersOffloaded).count())

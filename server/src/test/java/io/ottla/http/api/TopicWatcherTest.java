@@ -1,14 +1,17 @@
 package io.ottla.http.api;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.poll.KeyOrder;
@@ -106,23 +109,22 @@ class TopicWatcherTest {
   void readerDoesNotEvaluateTheEventsOfOthers() throws Exception {
     FilteredScans scans = deployment.services().filteredScans();
     try (TopicTailer tailer = open(0, Optional.empty())) {
-      Future<ServiceResult<TopicEvents>> result = startWaiting(tailer);
+      Future<TopicEvents> result = startWaiting(tailer);
       long before = scans.evaluations(Verdict.NO_MATCH);
 
       publish(IntStream.range(0, 100).mapToObj(i -> event(PARTITIONS, i)).toList());
       publish(List.of(event(0, 100)));
 
-      assertThat(result.get().toOptional().orElseThrow().records()).hasSize(1);
+      assertThat(result.get().records()).hasSize(1);
       assertThat(scans.evaluations(Verdict.NO_MATCH)).isEqualTo(before);
     }
   }
 
   @Test
   void waitingReadersLeaveHalfOfTheRequestMemory() {
-    Optional<Filter> filter =
-        ServiceResult.of(() -> Filter.compile("value in [" + "1,".repeat(500) + "1]")).toOptional();
-    var pool = new MemoryPool(3L * filter.orElseThrow().memoryBytes());
-    Supplier<ServiceResult<TopicTailer>> opener =
+    Filter filter = Filter.compile("value in [" + "1,".repeat(500) + "1]");
+    var pool = new MemoryPool(3L * filter.memoryBytes());
+    Supplier<TopicTailer> opener =
         () ->
             open(
                 filter,
@@ -137,8 +139,8 @@ class TopicWatcherTest {
                     false,
                     false));
 
-    try (var _ = opener.get().toOptional().orElseThrow()) {
-      assertThat(opener.get().toString()).contains("OVERLOADED");
+    try (var _ = opener.get()) {
+      assertThat(errorOf(opener::get).code()).isEqualTo(ErrorCode.OVERLOADED);
     }
   }
 
@@ -148,17 +150,21 @@ class TopicWatcherTest {
     topic = "in-c2";
     deployment.api().post("/topic", "{\"name\":\"in-c2\",\"cluster\":\"c2\"}").ok(201);
     try (TopicTailer tailer = open(0, Optional.empty())) {
-      Future<ServiceResult<TopicEvents>> result = startWaiting(tailer);
+      Future<TopicEvents> result = startWaiting(tailer);
 
       deployment.api().delete("/cluster/c2");
 
-      assertThat(result.get().toString()).contains("CLUSTER_NOT_FOUND");
+      assertThatThrownBy(result::get)
+          .cause()
+          .isInstanceOfSatisfying(
+              ServiceException.class,
+              e -> assertThat(e.code()).isEqualTo(ErrorCode.CLUSTER_NOT_FOUND));
     }
   }
 
   /** Starts a read, and returns once it has subscribed to the watcher and is waiting. */
-  private static Future<ServiceResult<TopicEvents>> startWaiting(TopicTailer tailer) {
-    var result = new FutureTask<>(() -> ServiceResult.of(() -> tailer.next(FOREVER)));
+  private static Future<TopicEvents> startWaiting(TopicTailer tailer) {
+    var result = new FutureTask<>(() -> tailer.next(FOREVER));
     Thread reader = Thread.ofVirtual().start(result);
     await()
         .until(
@@ -172,7 +178,7 @@ class TopicWatcherTest {
     while (values.size() < count) {
       try (TopicTailer tailer = open(key, cursor)) {
         do {
-          TopicEvents result = next(tailer);
+          TopicEvents result = tailer.next(FOREVER);
           result.records().stream()
               .flatMap(partition -> partition.records().stream())
               .forEach(
@@ -186,37 +192,25 @@ class TopicWatcherTest {
     return values;
   }
 
-  private static TopicEvents next(TopicTailer tailer) throws InterruptedException {
-    return ServiceResult.of(() -> tailer.next(FOREVER)).toOptional().orElseThrow();
-  }
-
   private TopicTailer open(int key, Optional<String> cursor) {
-    return open(
-            ServiceResult.of(() -> Filter.compile("key == '" + key + "'")).toOptional(),
-            cursor,
-            LIMITS)
-        .toOptional()
-        .orElseThrow();
+    return open(Filter.compile("key == '" + key + "'"), cursor, LIMITS);
   }
 
-  private ServiceResult<TopicTailer> open(
-      Optional<Filter> filter, Optional<String> cursor, ReadLimits limits) {
-    return ServiceResult.of(
-        () ->
-            deployment
-                .services()
-                .pollTopic(Permissions.ALL)
-                .open(
-                    new TopicRequest(
-                        Optional.empty(),
-                        topic,
-                        StartFrom.EARLIEST,
-                        cursor,
-                        filter,
-                        Optional.empty(),
-                        false,
-                        KeyOrder.OLDEST,
-                        limits)));
+  private TopicTailer open(Filter filter, Optional<String> cursor, ReadLimits limits) {
+    return deployment
+        .services()
+        .pollTopic(Permissions.ALL)
+        .open(
+            new TopicRequest(
+                Optional.empty(),
+                topic,
+                StartFrom.EARLIEST,
+                cursor,
+                Optional.of(filter),
+                Optional.empty(),
+                false,
+                KeyOrder.OLDEST,
+                limits));
   }
 
   private static String event(int key, int value) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.testkit.Seeds;
@@ -196,16 +196,12 @@ class TwoServersModelTest {
     }
 
     private void copy(MemoryStore from, MemoryStore to) {
-      var _ =
-          ServiceResult.of(
-              () ->
-                  BackupCopier.copy(
-                      from,
-                      to,
-                      Optional.of(backup),
-                      Optional.empty(),
-                      RestoreProgress.NONE,
-                      _ -> {}));
+      try {
+        BackupCopier.copy(
+            from, to, Optional.of(backup), Optional.empty(), RestoreProgress.NONE, _ -> {});
+      } catch (ServiceException _) {
+        // A rejected copy is also a step of the model.
+      }
     }
 
     private Optional<JsonNode> listed() {

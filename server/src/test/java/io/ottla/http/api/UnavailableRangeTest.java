@@ -8,12 +8,13 @@ import static io.ottla.http.api.TieredTopic.EVENTS;
 import static io.ottla.http.api.TieredTopic.eventually;
 import static io.ottla.http.api.TieredTopic.range;
 import static io.ottla.http.api.TieredTopic.valuesOf;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.restore.BackupCopier;
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.Operation;
@@ -285,8 +286,8 @@ class UnavailableRangeTest {
         Fault.UNAVAILABLE,
         request -> request.operation() == Operation.GET && request.key().contains(segment));
 
-    var result =
-        ServiceResult.of(
+    ServiceError error =
+        errorOf(
             () ->
                 BackupCopier.copy(
                     bucket.store,
@@ -296,13 +297,8 @@ class UnavailableRangeTest {
                     (_, _, _) -> {},
                     _ -> {}));
 
-    assertThat(result)
-        .isInstanceOfSatisfying(
-            ServiceResult.Rejected.class,
-            rejected -> {
-              assertThat(rejected.error().code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
-              assertThat(rejected.error().detail()).contains("incomplete", "offsets 10 to 19");
-            });
+    assertThat(error.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
+    assertThat(error.detail()).contains("incomplete", "offsets 10 to 19");
     api.restore("topics=t&as=copy&accept_loss=true&from=" + copy, "{}").ok(201);
     assertThat(valuesOf(new TieredTopic(api, "copy").read("offset=0")))
         .isEqualTo(allEventsExcept(10, 20));

@@ -15,7 +15,6 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.service.admin.backup.BackupSelector;
@@ -169,14 +168,8 @@ class WrongClockTest {
       publish(api, "'value':'leased'");
       assertThat(take(api)).containsExactly("leased");
       publish(api, "'value':'delayed','delay_ms':" + 2 * HOUR_MS);
-      assertThat(
-              ServiceResult.of(
-                      () ->
-                          server.deployment().onlineClusters().getFirst().backup().backUpNow(false))
-                  .toOptional())
-          .isPresent();
-      assertThat(ServiceResult.ofVoid(() -> server.deployment().deleteCluster("c")).toOptional())
-          .isPresent();
+      server.deployment().onlineClusters().getFirst().backup().backUpNow(false);
+      server.deployment().deleteCluster("c");
 
       var newest = new BackupSelector(Optional.empty(), Optional.empty(), Optional.empty(), false);
       assertThat(

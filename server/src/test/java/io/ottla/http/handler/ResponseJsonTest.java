@@ -1,5 +1,6 @@
 package io.ottla.http.handler;
 
+import io.ottla.service.consumer.offset.CommitResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.BrokerState;
@@ -566,13 +567,13 @@ class ResponseJsonTest {
             {"consumer_id":7,"group":"g","positions":[{"topic":"liked","partition":0,"offset":5},\
             {"topic":"liked","partition":1,"offset":6}],"cursor":"c"}
             """);
-    assertThat(json(new OffsetRoutes.CommitJson(OptionalLong.of(7), "g", committed)))
+    assertThat(json(new CommitResult(OptionalLong.of(7), "g", committed)))
         .isEqualTo(
             """
             {"consumer_id":7,"group":"g","committed":[{"topic":"liked","partition":0,"offset":5},\
             {"topic":"liked","partition":1,"offset":6}]}
             """);
-    assertThat(json(new OffsetRoutes.CommitJson(OptionalLong.empty(), "g", List.of())))
+    assertThat(json(new CommitResult(OptionalLong.empty(), "g", List.of())))
         .isEqualTo(
             """
             {"group":"g","committed":[]}

@@ -10,7 +10,6 @@ import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Token;
@@ -59,9 +58,8 @@ class UncommittedTokenChangeTest {
   @Test
   void respondsWithNotCommittedAndLeavesTokensUnchanged() throws Exception {
     assertNotCommitted(
-        new TokenRoutes(tokens, ServiceResult::ok)::create,
-        Map.of("name", "shop", "role", "admin"));
-    assertNotCommitted(new TokenRoutes(tokens, ServiceResult::ok)::revoke, Map.of());
+        new TokenRoutes(tokens, _ -> {})::create, Map.of("name", "shop", "role", "admin"));
+    assertNotCommitted(new TokenRoutes(tokens, _ -> {})::revoke, Map.of());
 
     assertThat(tokens.list().stream().map(Token::name)).containsExactly("me");
   }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream;
@@ -49,12 +49,14 @@ final class FakeProduceStream implements ProduceStream {
 
   private final SortedMap<Integer, CommittedRange> ranges = new TreeMap<>();
 
-  ServiceResult<ProduceStream> open(StreamRequest streamRequest) {
+  ProduceStream open(StreamRequest streamRequest) {
     request = streamRequest;
-    return streamRequest.topic().equals("none")
-        ? ServiceResult.rejected(
-            ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "there is no topic none").notAppended())
-        : ServiceResult.ok(this);
+    if (streamRequest.topic().equals("none")) {
+      throw ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "there is no topic none")
+          .notAppended()
+          .exception();
+    }
+    return this;
   }
 
   @Override
@@ -70,9 +72,10 @@ final class FakeProduceStream implements ProduceStream {
       List<NumberedEvent> events, EncodingBudget budget, int maxSkipped) {
     for (int i = 0; encodedValue != null && i < events.size(); i++) {
       Event encoded = events.get(i).event().withEncodedValue(encodedValue);
-      if (ServiceResult.of(() -> budget.reserve(encoded))
-          instanceof ServiceResult.Rejected<Event> rejected) {
-        return new ValidPrefix<>(events.subList(0, i), Optional.of(rejected.error()));
+      try {
+        budget.reserve(encoded);
+      } catch (ServiceException e) {
+        return new ValidPrefix<>(events.subList(0, i), Optional.of(e.error()));
       }
     }
     return new ValidPrefix<>(events, Optional.empty());

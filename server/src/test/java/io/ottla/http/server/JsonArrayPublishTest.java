@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class JsonArrayPublishTest {
   private final FakeProduceStream stream = new FakeProduceStream();
   private final RequestHandler handler =
-      new PostEventItems((_, request) -> stream.open(request).orThrow(), _ -> Reply.noContent());
+      new PostEventItems((_, request) -> stream.open(request), _ -> Reply.noContent());
 
   private Reply.Buffered post(Map<String, String> query, String body) throws Exception {
     byte[] bytes = body.getBytes(UTF_8);

@@ -60,7 +60,7 @@ class UploadTest {
                 Map.of(
                     MediaType.NDJSON,
                     new BodyHandler.Streaming(
-                        new PostEventLines((_, request) -> stream.open(request).orThrow()))))
+                        new PostEventLines((_, request) -> stream.open(request)))))
             .deduplicatesBy(
                 Deduplication.ID, Deduplication.IDEMPOTENCY_KEY, Deduplication.PRODUCER_SEQUENCE);
     server =

@@ -246,9 +246,9 @@ public final class BackupRoutes {
     }
     String cluster = request.pathParameter(0);
     CreateBackup.CompletedBackup backup =
-        (to.isPresent()
+        to.isPresent()
             ? services.createBackup().backUpTo(cluster, to.get())
-            : services.createBackup().backUp(cluster, takesOver, acceptsLoss));
+            : services.createBackup().backUp(cluster, takesOver, acceptsLoss);
     return Reply.json(
         200,
         new RestorePointJson(
@@ -312,11 +312,11 @@ public final class BackupRoutes {
     boolean isOfTopics = fields.has("topics") || fields.has("into") || fields.has("as");
     RestoreBackup restores = services.restoreBackup();
     RestoreStatus started =
-        (isOfTopics
+        isOfTopics
             ? restores.restoreTopics(
                 selector, parseTopicsRequest(fields), isDryRun, RestoreProgress.NONE)
             : restores.restoreCluster(
-                selector, parseClusterRequest(fields), isDryRun, RestoreProgress.NONE));
+                selector, parseClusterRequest(fields), isDryRun, RestoreProgress.NONE);
     return Reply.json(202, RestoreJson.of(started))
         .withHeader("Location", "/restore/" + started.record().id());
   }

@@ -4,7 +4,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollRequest;
 import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
@@ -80,7 +80,7 @@ public final class GetEvents implements RequestHandler {
       }
       case SERVER_SENT_EVENTS -> {
         request.streamLimit().beginStream();
-        EventStream stream = orErrorStream(ServiceResult.of(() -> openStream(query)));
+        EventStream stream = openOrErrorStream(query);
         yield Reply.eventStream(
             new StreamedEvents(stream, new SseFormat(query.valuesAsText())), streamHeaders(stream));
       }
@@ -167,12 +167,15 @@ public final class GetEvents implements RequestHandler {
     };
   }
 
-  private static EventStream orErrorStream(ServiceResult<EventStream> result) {
-    return result instanceof ServiceResult.Rejected<EventStream>(ServiceError error)
-            && error.code().retriable()
-            && !error.requiresForwarding()
-        ? new ErrorStream(error)
-        : RequestHandler.orProblem(result);
+  private EventStream openOrErrorStream(EventsQuery query) throws InterruptedException {
+    try {
+      return openStream(query);
+    } catch (ServiceException e) {
+      if (!e.code().retriable() || e.error().requiresForwarding()) {
+        throw e;
+      }
+      return new ErrorStream(e.error());
+    }
   }
 
   private static Map<String, String> streamHeaders(EventStream stream) {

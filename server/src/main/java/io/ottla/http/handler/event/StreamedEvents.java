@@ -3,10 +3,8 @@ package io.ottla.http.handler.event;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.stream.EventStream;
-import io.ottla.service.consumer.stream.EventStream.Chunk;
 import java.io.IOException;
 import java.time.Duration;
 
@@ -38,16 +36,15 @@ final class StreamedEvents implements StreamBody {
   }
 
   private void bufferNextChunk(StreamOutput out, Duration maxWait) throws InterruptedException {
-    switch (ServiceResult.of(() -> events.next(maxWait))) {
-      case ServiceResult.Ok<Chunk>(Chunk chunk) -> format.write(chunk, out);
-      case ServiceResult.Rejected<Chunk>(ServiceError error) -> {
-        // If the coordinator has moved, end without an error. The client reconnects and is
-        // forwarded to the new coordinator.
-        if (!error.requiresForwarding()) {
-          format.write(Problem.of(error), out);
-        }
-        ended = true;
+    try {
+      format.write(events.next(maxWait), out);
+    } catch (ServiceException e) {
+      // If the coordinator has moved, end without an error. The client reconnects and is
+      // forwarded to the new coordinator.
+      if (!e.error().requiresForwarding()) {
+        format.write(Problem.of(e.error()), out);
       }
+      ended = true;
     }
   }
 

@@ -65,9 +65,9 @@ public final class ManifestRoutes {
 
     Manifests manifests = services.manifests(request.permissions());
     List<ResourceChange> changes =
-        (isDryRun
+        isDryRun
             ? manifests.dryRun(cluster, manifest)
-            : manifests.apply(cluster, manifest, isForced));
+            : manifests.apply(cluster, manifest, isForced);
     int unchanged = manifest.size() - changes.size();
     return Reply.json(
         200, new ChangesJson(changes.stream().map(ChangeJson::of).toList(), unchanged));

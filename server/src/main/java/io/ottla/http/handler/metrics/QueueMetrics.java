@@ -79,7 +79,7 @@ final class QueueMetrics {
   }
 
   private void addNamed(ServedQueue queue) {
-    Optional<QueueCounts> counts = ServiceResult.of(() -> queue.totalCounts()).toOptional();
+    Optional<QueueCounts> counts = ServiceResult.of(queue::totalCounts).toOptional();
     if (counts.isPresent()) {
       String name = queue.queue().name();
       addGauges(queue, name, counts.get());
@@ -93,7 +93,7 @@ final class QueueMetrics {
     Map<UUID, Optional<QueueCounts>> countsById = new HashMap<>();
     List<ServedQueue> unfinished = new ArrayList<>();
     for (ServedQueue queue : queues) {
-      Optional<QueueCounts> counts = ServiceResult.of(() -> queue.totalCounts()).toOptional();
+      Optional<QueueCounts> counts = ServiceResult.of(queue::totalCounts).toOptional();
       countsById.put(queue.queue().id(), counts);
       counts.ifPresent(available -> addGauges(queue, Scrape.OTHER, available));
       if (counts.isPresent() && counts.get().unfinished() > 0) {

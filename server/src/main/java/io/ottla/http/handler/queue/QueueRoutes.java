@@ -1,6 +1,5 @@
 package io.ottla.http.handler.queue;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 
@@ -16,7 +15,6 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
@@ -203,17 +201,17 @@ public final class QueueRoutes {
     String name = fields.requiredText("name");
     List<String> topics = parseTopics(fields);
     QueueSettings settings = parseSettingsUpdate(fields).apply(defaults);
-    return awaitSaved(
-        ServiceResult.of(
-            () -> queues.create(fields.text("cluster"), name, topics, settings, webhook)));
+    return awaitSaved(queues.create(fields.text("cluster"), name, topics, settings, webhook));
   }
 
   /** Waits until a changed queue can be described. Otherwise the error says that it was saved. */
-  public static ServedQueue awaitSaved(ServiceResult<ServedQueue> change) {
-    ServedQueue saved = orProblem(change);
-    String context = saved.queue().name() + " was saved, but not all of its partitions are ready";
-    return orProblem(
-        ServiceResult.of(() -> saved.awaitReady()).mapError(error -> error.withContext(context)));
+  public static ServedQueue awaitSaved(ServedQueue saved) {
+    try {
+      return saved.awaitReady();
+    } catch (ServiceException e) {
+      String context = saved.queue().name() + " was saved, but not all of its partitions are ready";
+      throw e.error().withContext(context).exception();
+    }
   }
 
   /**
@@ -355,11 +353,11 @@ public final class QueueRoutes {
         current ->
             current.with(update.apply(current.settings())).with(owner.orElse(current.owner()));
     boolean isForced = fields.bool("force").orElse(false);
-    var result =
+    ServedQueue saved =
         fields.has("topics")
-            ? ServiceResult.of(() -> queues.alter(queue, parseTopics(fields), change, isForced))
-            : ServiceResult.of(() -> queues.alter(queue, change));
-    return Reply.json(200, QueueJson.of(services, request.permissions(), awaitSaved(result), true));
+            ? queues.alter(queue, parseTopics(fields), change, isForced)
+            : queues.alter(queue, change);
+    return Reply.json(200, QueueJson.of(services, request.permissions(), awaitSaved(saved), true));
   }
 
   private Reply delete(Request request) {

@@ -12,7 +12,6 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.state.schema.SchemaDefinition;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,10 +70,8 @@ public final class SchemaFields {
   /** Parses an entry of a manifest, whose values are untyped and whose metadata is a string. */
   public static Registration parseManifestEntry(
       Fields fields, List<Map<String, Object>> references) {
-    List<Fields> referenceFields = new ArrayList<>();
-    for (Map<String, Object> reference : references) {
-      referenceFields.add(Fields.ofUntyped(reference, REFERENCE));
-    }
+    List<Fields> referenceFields =
+        references.stream().map(reference -> Fields.ofUntyped(reference, REFERENCE)).toList();
     Optional<String> metadata =
         normalizeObject(fields, "metadata", fields.text("metadata").orElse("{}"));
     return new Registration(

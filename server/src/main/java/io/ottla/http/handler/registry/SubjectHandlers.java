@@ -1,10 +1,9 @@
 package io.ottla.http.handler.registry;
 
 import static io.ottla.http.handler.registry.RegistryJson.reply;
-import static io.ottla.http.routing.RequestHandler.orProblem;
 
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.schema.Registration;
@@ -107,23 +106,21 @@ final class SubjectHandlers {
 
   static Reply delete(RegistryRequest request) {
     boolean permanent = request.flag("permanent");
-    var result =
-        ServiceResult.of(
-            () ->
-                request.change(
-                    OperationType.SCHEMA_DELETE,
-                    planner -> planner.deleteSubject(request.subject(), permanent)));
-    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-
-      throw switch (error.code()) {
+    try {
+      var plan =
+          request.change(
+              OperationType.SCHEMA_DELETE,
+              planner -> planner.deleteSubject(request.subject(), permanent));
+      return reply(plan.result());
+    } catch (ServiceException e) {
+      throw switch (e.code()) {
         case SCHEMA_SOFT_DELETED ->
-            RegistryErrors.withCode(RegistryErrors.SUBJECT_SOFT_DELETED, error);
+            RegistryErrors.withCode(RegistryErrors.SUBJECT_SOFT_DELETED, e.error());
         case SCHEMA_NOT_SOFT_DELETED ->
-            RegistryErrors.withCode(RegistryErrors.SUBJECT_NOT_SOFT_DELETED, error);
-        default -> error.exception();
+            RegistryErrors.withCode(RegistryErrors.SUBJECT_NOT_SOFT_DELETED, e.error());
+        default -> e;
       };
     }
-    return reply(orProblem(result).result());
   }
 
   static Reply deleteVersion(RegistryRequest request) {
@@ -147,9 +144,9 @@ final class SubjectHandlers {
     Predicate<SchemaRegistry> isPresent =
         registry ->
             number.isPresent()
-                && ServiceResult.of(
-                        () -> SchemaQueries.version(registry, request.subject(), number, false))
-                    instanceof ServiceResult.Ok;
+                && ServiceResult.of(() -> findVersion(request, registry, false))
+                    .toOptional()
+                    .isPresent();
     return request.schemas().resolve(request.cluster(), isPresent);
   }
 

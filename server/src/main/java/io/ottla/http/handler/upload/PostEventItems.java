@@ -8,7 +8,6 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceStream;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
@@ -55,8 +54,7 @@ public final class PostEventItems implements RequestHandler {
     UploadQuery query = UploadQuery.ofItems(request);
     ProduceStream stream = opener.open(request.permissions(), query.streamRequest());
     var budget = new EncodingBudget(request.memory().request());
-    LineParser parser =
-        query.parser().validatedBy(arg0 -> ServiceResult.of(() -> stream.validate(arg0)));
+    LineParser parser = query.parser().andThen(stream::validate);
     var skipped = new SkippedLines(stream, query);
     List<NumberedEvent> events =
         JsonItems.read(request.body(), request.bodyLengthBytes(), parser, skipped::trySkip);

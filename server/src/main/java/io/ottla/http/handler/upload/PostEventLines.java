@@ -11,7 +11,6 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.produce.EncodingBudget;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
@@ -49,8 +48,7 @@ public final class PostEventLines implements StreamingRequestHandler {
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
       UploadChunks chunks = new UploadChunks(memory);
       var skipped = new SkippedLines(stream, query);
-      LineParser parser =
-          query.parser().validatedBy(arg0 -> ServiceResult.of(() -> stream.validate(arg0)));
+      LineParser parser = query.parser().andThen(stream::validate);
       body.readAsync(new LineReader(body, parser, skipped, chunks, memory));
       return new Upload(query.streamRequest().topic(), stream, skipped, chunks, body).commit();
     }

@@ -1,6 +1,5 @@
 package io.ottla.http.handler.webhook;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
 import static io.ottla.security.authorization.Action.DESCRIBE;
 import static io.ottla.security.authorization.Action.MANAGE_WEBHOOK;
 
@@ -19,7 +18,6 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.Services;
 import io.ottla.service.queue.QueuePosition;
@@ -232,8 +230,14 @@ public final class WebhookRoutes {
     Map<UUID, Webhook> endpoints = managedQueues(request).revealEndpoints(listed);
     List<WebhookJson> webhooks = new ArrayList<>();
     for (ServedQueue queue : listed) {
-      toJsonUnlessDeleted(request, queue, stateOf.apply(queue), logs, endpoints)
-          .ifPresent(webhooks::add);
+      try {
+        webhooks.add(toJson(request, queue, stateOf.apply(queue), logs, endpoints, false));
+      } catch (ServiceException e) {
+        // A webhook that was deleted meanwhile is omitted.
+        if (queue.refresh().isPresent()) {
+          throw e;
+        }
+      }
     }
     return Reply.json(
         200,
@@ -243,22 +247,6 @@ public final class WebhookRoutes {
             counts,
             summary.map(WebhookSummary::toJson),
             WEBHOOKS.nextCursor(page)));
-  }
-
-  private Optional<WebhookJson> toJsonUnlessDeleted(
-      Request request,
-      ServedQueue queue,
-      WebhookState state,
-      Map<UUID, AttemptPage> logs,
-      Map<UUID, Webhook> endpoints) {
-    try {
-      return Optional.of(toJson(request, queue, state, logs, endpoints, false));
-    } catch (ServiceException e) {
-      if (queue.refresh().isPresent()) {
-        throw e;
-      }
-      return Optional.empty();
-    }
   }
 
   /** Returns the visible webhooks that match {@code search} and {@code topic}. */
@@ -300,14 +288,11 @@ public final class WebhookRoutes {
                 .with(settingsUpdate.apply(current.settings()))
                 .with(update.applyTo(current.webhook()));
     boolean isForced = fields.bool("force").orElse(false);
-    ServiceResult<ServedQueue> result =
+    ServedQueue saved =
         fields.has("topics")
-            ? ServiceResult.of(
-                () ->
-                    managedQueues(request)
-                        .alter(queue, QueueRoutes.parseTopics(fields), change, isForced))
-            : ServiceResult.of(() -> managedQueues(request).alter(queue, change));
-    return Reply.json(200, toJson(request, QueueRoutes.awaitSaved(result), true));
+            ? managedQueues(request).alter(queue, QueueRoutes.parseTopics(fields), change, isForced)
+            : managedQueues(request).alter(queue, change);
+    return Reply.json(200, toJson(request, QueueRoutes.awaitSaved(saved), true));
   }
 
   private Reply delete(Request request) {
@@ -378,7 +363,7 @@ public final class WebhookRoutes {
     fields.rejectNull("topic", "partition", "offset", "since", "until");
     ServedQueue queue = selectPartitions(find(request, fields, MANAGE_WEBHOOK), fields);
     ResendEvents.Resent resent =
-        (fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields));
+        fields.has("offset") ? resendOne(queue, fields) : resendRange(queue, fields);
     return Reply.json(
         200,
         new ResentJson(
@@ -434,9 +419,9 @@ public final class WebhookRoutes {
 
   private ServedQueue find(Request request, Fields fields, Action action) {
     ServedQueue queue = QueueRoutes.findQueue(services, request, fields, action);
-    return queue.queue().webhook().isPresent()
-        ? queue
-        : orProblem(
-            ServiceResult.rejected(ErrorCode.QUEUE_NOT_FOUND, "this queue is not a webhook"));
+    if (queue.queue().webhook().isEmpty()) {
+      throw new ServiceException(ErrorCode.QUEUE_NOT_FOUND, "this queue is not a webhook");
+    }
+    return queue;
   }
 }

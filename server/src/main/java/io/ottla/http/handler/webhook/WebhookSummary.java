@@ -70,7 +70,7 @@ final class WebhookSummary {
   private void add(ServedQueue webhook, WebhookState state) {
     QueueCounts total = QueueCounts.NONE;
     for (Topic topic : webhook.topics()) {
-      QueueCounts counts = countsOf(webhook.forTopic(topic));
+      QueueCounts counts = webhook.forTopic(topic).awaitLeaders(ServedQueue::counts);
       lagByTopic.merge(webhook.cluster().name() + "/" + topic.name(), backlogOf(counts), Math::max);
       total = total.plus(counts);
     }
@@ -79,10 +79,6 @@ final class WebhookSummary {
         state == WebhookState.SENDING || health.isLoss() ? health.publicName() : state.text();
     conditionsById.put(webhook.queue().id(), condition);
     backlog += backlogOf(total);
-  }
-
-  private static QueueCounts countsOf(ServedQueue webhook) {
-    return webhook.awaitLeaders(ServedQueue::counts);
   }
 
   private static long backlogOf(QueueCounts counts) {

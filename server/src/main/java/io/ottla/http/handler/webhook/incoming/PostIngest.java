@@ -1,7 +1,5 @@
 package io.ottla.http.handler.webhook.incoming;
 
-import static io.ottla.http.routing.RequestHandler.orProblem;
-
 import io.ottla.cluster.append.Event;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.routing.Request;
@@ -112,7 +110,7 @@ final class PostIngest implements RequestHandler {
     }
     int repeated =
         (int)
-            orProblem(result).events().stream()
+            result.orThrow().events().stream()
                 .filter(
                     event ->
                         event instanceof EventResult.Committed committed && committed.repeated())
