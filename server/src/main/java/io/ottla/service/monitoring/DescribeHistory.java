@@ -4,8 +4,6 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.consumer.offset.DescribeOffsets;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -90,24 +88,17 @@ public final class DescribeHistory {
    * Returns a group's progress. All values are empty unless the principal may see all of the
    * group's topics.
    */
-  public GroupHistory groupProgress(Optional<String> cluster, String group) {
-    ServingCluster servingCluster = resolver.cluster(cluster);
-    Optional<ServiceError> forbidden =
-        ServiceResult.errorOf(() -> resolver.authorization().checkGroup(servingCluster, group));
-    if (forbidden.isPresent()) {
-      throw forbidden.get().exception();
-    }
-    Group found = LeaderRetry.call(servingCluster, () -> findGroup(servingCluster, group));
-    return groupHistory(servingCluster, found);
-  }
-
-  private GroupHistory groupHistory(ServingCluster cluster, Group group) {
+  public GroupHistory groupProgress(Optional<String> clusterName, String groupName) {
+    ServingCluster cluster = resolver.cluster(clusterName);
+    AuthorizationContext authorization = resolver.authorization();
+    authorization.checkGroup(cluster, groupName);
+    Group group = LeaderRetry.call(cluster, () -> findGroup(cluster, groupName));
     // Only the totals over all topics are recorded, so they cannot be filtered by permission.
     List<String> topics = List.copyOf(new GroupLags(cluster).lagByTopic(group).keySet());
     boolean isAuthorized =
-        ServiceResult.errorOf(
-                () -> resolver.authorization().checkTopics(cluster.name(), topics, group.name()))
-            .isEmpty();
+        topics.stream()
+            .allMatch(
+                topic -> authorization.allowsTopicInGroup(cluster.name(), topic, group.name()));
     Set<UUID> topicIds =
         topics.stream()
             .flatMap(name -> cluster.view().topic(name).stream())
@@ -133,11 +124,9 @@ public final class DescribeHistory {
   }
 
   private static Group findGroup(ServingCluster cluster, String name) {
-    Optional<Group> group = GroupCoordinators.dataGroupOf(cluster, name).consumerGroup(name);
-    return group
-        .map(ServiceResult::ok)
-        .orElseGet(() -> ServiceResult.rejected(DescribeOffsets.groupNotFound(cluster, name)))
-        .orThrow();
+    return GroupCoordinators.dataGroupOf(cluster, name)
+        .consumerGroup(name)
+        .orElseThrow(() -> DescribeOffsets.groupNotFound(cluster, name).exception());
   }
 
   private <T> History<T> buildHistory(

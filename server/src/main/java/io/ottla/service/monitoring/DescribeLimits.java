@@ -51,17 +51,13 @@ public final class DescribeLimits {
   /**
    * Queries the leaders of all groups, and blocks for their responses.
    *
-   * @param cluster empty for the default cluster
+   * @param name empty for the default cluster
    */
-  public LimitsReport describe(Optional<String> cluster) {
-    ServingCluster found = deployment.cluster(cluster);
-    if (!found.awaitCurrentView()) {
-      throw CoordinatorErrors.metadataUnavailable(found).exception();
+  public LimitsReport describe(Optional<String> name) {
+    ServingCluster cluster = deployment.cluster(name);
+    if (!cluster.awaitCurrentView()) {
+      throw CoordinatorErrors.metadataUnavailable(cluster).exception();
     }
-    return describe(found);
-  }
-
-  private static LimitsReport describe(ServingCluster cluster) {
     ClusterView view = cluster.view();
     Map<String, String> names = holderNames(view);
     List<GroupUsage> report = new ArrayList<>(metadataUsage(view));

@@ -92,12 +92,7 @@ public final class DescribeProblems {
   public ProblemList list(ProblemScope scope, List<String> securityWarnings) {
     if (scope.cluster().isPresent()) {
       resolver.cluster(scope.cluster());
-      return check(scope, securityWarnings);
     }
-    return check(scope, securityWarnings);
-  }
-
-  private ProblemList check(ProblemScope scope, List<String> securityWarnings) {
     Map<Integer, NodeReport> reports = nodeChecks.checkAllNodes(scope);
     List<HealthProblem> problems = new ArrayList<>();
     deployment.nodes().ifPresent(nodes -> problems.addAll(nodeProblems(nodes, reports.keySet())));

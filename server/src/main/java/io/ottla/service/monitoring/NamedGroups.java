@@ -28,12 +28,8 @@ final class NamedGroups {
 
   private static Stream<Group> allGroups(ServingCluster cluster) {
     return cluster.dataGroups().stream()
-        .flatMap(
-            group ->
-                ServiceResult.of(() -> group.consumerGroups())
-                    .toOptional()
-                    .orElse(List.of())
-                    .stream());
+        .flatMap(group -> ServiceResult.of(group::consumerGroups).toOptional().stream())
+        .flatMap(List::stream);
   }
 
   /** Returns only the groups that this process coordinates. */

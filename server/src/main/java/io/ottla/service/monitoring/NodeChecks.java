@@ -10,7 +10,7 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.platform.disk.ByteSizes;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.consumer.GroupLags;
@@ -193,14 +193,15 @@ public final class NodeChecks {
 
   /** Only clusters monitor their disks, so this blocks for the data directories. */
   private Optional<HealthProblem> noSpaceForACluster(Resource node, String subject) {
-    return ServiceResult.errorOf(
-            () ->
-                deployment
-                    .diskReserve()
-                    .checkFreeSpace(deployment.disk(), deployment.dataDirectories()))
-        .map(error -> "%s cannot create a cluster: %s.".formatted(subject, error.detail()))
-        .map(summary -> HealthProblem.of(ProblemKind.PUBLISHING_REJECTED, node, summary))
-        .map(problem -> problem.withRemedy("Free space on that disk, or lower disk_reserve."));
+    try {
+      deployment.diskReserve().checkFreeSpace(deployment.disk(), deployment.dataDirectories());
+      return Optional.empty();
+    } catch (ServiceException e) {
+      String summary = "%s cannot create a cluster: %s.".formatted(subject, e.error().detail());
+      return Optional.of(
+          HealthProblem.of(ProblemKind.PUBLISHING_REJECTED, node, summary)
+              .withRemedy("Free space on that disk, or lower disk_reserve."));
+    }
   }
 
   /** Returns at most one problem for each data directory. */

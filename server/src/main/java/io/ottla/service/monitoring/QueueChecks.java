@@ -1,6 +1,7 @@
 package io.ottla.service.monitoring;
 
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.monitoring.HealthProblem.Resource;
 import io.ottla.service.monitoring.HealthProblem.ResourceType;
@@ -43,17 +44,15 @@ final class QueueChecks {
     boolean mayWait = cluster.reasonsNotReady().isEmpty();
     boolean isComplete = true;
     for (ServedQueue queue : ServedQueue.batched(queues)) {
-      ServiceResult<QueueCounts> counts = ServiceResult.of(() -> queue.counts());
-      if (counts instanceof ServiceResult.Rejected<?> && mayWait && isComplete) {
-        counts = ServiceResult.of(() -> queue.awaitLeaders(ServedQueue::counts));
-      }
       WebhookState state = states.getOrDefault(queue.queue().id(), WebhookState.SENDING);
-      Optional<List<HealthProblem>> found =
-          counts.then(total -> ServiceResult.of(() -> check(queue, total, state))).toOptional();
-      if (found.isPresent()) {
-        problems.addAll(found.get());
-      } else if (queue.refresh().isPresent()) {
-        isComplete = false;
+      try {
+        QueueCounts counts = countsOf(queue, mayWait && isComplete);
+        QueueHealth health = QueueHealth.query(queue, counts);
+        problems.addAll(withFailedJobs(queue, counts, conditionOf(queue, health, state)));
+      } catch (ServiceException _) {
+        if (queue.refresh().isPresent()) {
+          isComplete = false;
+        }
       }
     }
     if (!isComplete) {
@@ -71,10 +70,15 @@ final class QueueChecks {
     return queue.queue().webhook().isPresent();
   }
 
-  private static List<HealthProblem> check(
-      ServedQueue queue, QueueCounts counts, WebhookState state) {
-    QueueHealth health = QueueHealth.query(queue, counts);
-    return withFailedJobs(queue, counts, conditionOf(queue, health, state));
+  private static QueueCounts countsOf(ServedQueue queue, boolean mayWait) {
+    try {
+      return queue.counts();
+    } catch (ServiceException e) {
+      if (!mayWait) {
+        throw e;
+      }
+      return queue.awaitLeaders(ServedQueue::counts);
+    }
   }
 
   private static List<HealthProblem> withFailedJobs(
@@ -157,7 +161,7 @@ final class QueueChecks {
 
   /** Returns the time of an activity, or empty if no leader has seen it since it started. */
   private static Optional<Instant> lastSeen(ServedQueue queue, ToLongFunction<LastSeen> timeMs) {
-    return ServiceResult.of(() -> queue.lastSeen())
+    return ServiceResult.of(queue::lastSeen)
         .toOptional()
         .map(timeMs::applyAsLong)
         .filter(epochMs -> epochMs > 0)

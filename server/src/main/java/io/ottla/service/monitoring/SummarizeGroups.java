@@ -66,9 +66,9 @@ public final class SummarizeGroups {
    */
   public List<GroupSummary> list(
       Optional<String> cluster, GroupFilter filter, Optional<String> topic) {
-    List<GroupSummary> summaries =
-        groups.list(cluster, filter, servingCluster -> summarizer(servingCluster, topic));
-    return summaries.stream()
+    return groups
+        .list(cluster, filter, servingCluster -> summarizer(servingCluster, topic))
+        .stream()
         .filter(summary -> topic.isEmpty() || !summary.topics().isEmpty())
         .toList();
   }

@@ -41,8 +41,7 @@ public final class SummarizeTopics {
    */
   public List<TopicSummary> list(Optional<String> cluster) {
     if (cluster.isPresent()) {
-      ServingCluster servingCluster = resolver.cluster(cluster);
-      return list(servingCluster);
+      return list(resolver.cluster(cluster));
     }
     return resolver.clusters().stream()
         .flatMap(servingCluster -> list(servingCluster).stream())

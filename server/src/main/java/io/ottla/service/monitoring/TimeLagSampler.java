@@ -4,7 +4,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.Loop;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.offset.DescribeOffsets;
 import io.ottla.service.consumer.offset.OffsetsResult;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
@@ -149,23 +149,24 @@ public final class TimeLagSampler implements AutoCloseable {
     Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
     DescribeOffsets.consumedPartitions(group)
         .forEach(partition -> partitions.put(partition, OptionalLong.empty()));
-    if (ServiceResult.of(
-            () ->
-                DescribeOffsets.progress(
-                    cluster, new GroupPositions(group, partitions), AuthorizationContext.UNLIMITED))
-        instanceof ServiceResult.Ok<OffsetsResult>(OffsetsResult progress)) {
-      for (PartitionProgress partition : progress.partitions()) {
-        LagKey key = new LagKey(group.name(), partition.topic());
-        partition
-            .lagMs()
-            .ifPresentOrElse(
-                lagMs -> samples.merge(key, lagMs, Math::max), () -> unreadable.add(group.name()));
-      }
-      return progress.partitions().stream()
-          .allMatch(partition -> partition.lag() == 0 || partition.lagMs().orElse(0) > 0);
+    OffsetsResult progress;
+    try {
+      progress =
+          DescribeOffsets.progress(
+              cluster, new GroupPositions(group, partitions), AuthorizationContext.UNLIMITED);
+    } catch (ServiceException _) {
+      unreadable.add(group.name());
+      return false;
     }
-    unreadable.add(group.name());
-    return false;
+    for (PartitionProgress partition : progress.partitions()) {
+      LagKey key = new LagKey(group.name(), partition.topic());
+      partition
+          .lagMs()
+          .ifPresentOrElse(
+              lagMs -> samples.merge(key, lagMs, Math::max), () -> unreadable.add(group.name()));
+    }
+    return progress.partitions().stream()
+        .allMatch(partition -> partition.lag() == 0 || partition.lagMs().orElse(0) > 0);
   }
 
   /** Signals the sampling thread to stop, without waiting for it. */
