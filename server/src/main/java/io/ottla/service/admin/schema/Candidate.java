@@ -9,7 +9,6 @@ import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.Compatibility;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
@@ -153,11 +152,10 @@ final class Candidate {
                 + " transitive");
       }
       FilterThrottle.yieldIfVirtual();
-      ServiceResult<List<String>> reasons =
-          ServiceResult.of(() -> CompiledSchemas.get(registry, version.schema()))
-              .map(earlier -> compare(earlier, version, level));
-      if (reasons.toOptional().filter(List::isEmpty).isEmpty()) {
-        return reasons.orThrow();
+      List<String> reasons =
+          compare(CompiledSchemas.get(registry, version.schema()), version, level);
+      if (!reasons.isEmpty()) {
+        return reasons;
       }
     }
     return List.of();

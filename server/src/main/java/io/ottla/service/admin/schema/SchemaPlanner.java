@@ -7,7 +7,6 @@ import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.ClusterView;
@@ -88,7 +87,7 @@ public final class SchemaPlanner {
             .filter(number -> number > request.version().orElse(Integer.MAX_VALUE))
             .toList();
     if (!later.isEmpty()) {
-      return notAllowed(
+      throw notAllowed(
           "version %s of subject %s would not be in force, because the later versions %s exist"
                   .formatted(request.version().getAsInt(), request.subject(), later)
               + ": delete them, or remove the id and version to add this schema again");
@@ -111,9 +110,8 @@ public final class SchemaPlanner {
         candidate ->
             candidate
                 .findIn(acceptable)
-                .map(arg0 -> ServiceResult.of(() -> alreadyRegistered(arg0)))
-                .orElseGet(() -> ServiceResult.of(() -> addVersion(request, candidate, isImport)))
-                .orThrow());
+                .map(SchemaPlanner::alreadyRegistered)
+                .orElseGet(() -> addVersion(request, candidate, isImport)));
   }
 
   private static Plan<Registered> alreadyRegistered(SubjectVersion version) {
@@ -147,9 +145,7 @@ public final class SchemaPlanner {
     candidate.checkTextSize();
     checkReferences(request.definition());
     checkUsableByTopic(subject, candidate.parsed(), ErrorCode.INVALID_SCHEMA);
-    if (isImport) {
-      valid();
-    } else {
+    if (!isImport) {
       checkCompatibility(subject, candidate);
     }
     return new Plan<>(Optional.of(addition), new Registered(id, addition.number()));
@@ -160,7 +156,6 @@ public final class SchemaPlanner {
         Names.topicOfSubject(subject).filter(topic -> allows(Action.PRODUCE, topic)).isPresent();
     if (allows(Action.REGISTER, subject)
         || (isProducer && view.validationOfSubject(subject) == SchemaValidation.OFF)) {
-      valid();
       return;
     }
     String hint = isProducer ? "; produce does not include it while the topic validates" : "";
@@ -177,7 +172,6 @@ public final class SchemaPlanner {
     if (!permissions.allows(Action.OPERATE)) {
       throw new ServiceException(ErrorCode.FORBIDDEN, "only an operator may " + purpose);
     }
-    valid();
   }
 
   private static void checkName(String subject) {
@@ -189,49 +183,39 @@ public final class SchemaPlanner {
               "subject", "a subject must have 1 to 255 printable characters, and not be . or ..")
           .exception();
     }
-    valid();
   }
 
   private void checkWritable(String subject) {
     if (registry.mode(subject) == RegistryMode.READONLY) {
-      notAllowed("the mode is READONLY");
-    } else {
-      valid();
+      throw notAllowed("the mode is READONLY");
     }
   }
 
   private void checkImport(Registration request, AddVersion addition) {
     RegisteredSchema schema = addition.schema();
     if (request.id().isEmpty()) {
-      notAllowed("the mode is IMPORT, so a new version needs an id");
-      return;
+      throw notAllowed("the mode is IMPORT, so a new version needs an id");
     }
     if (schema.id() == 0) {
-      notAllowed("id 0 is not supported, because values with it are never decoded");
-      return;
+      throw notAllowed("id 0 is not supported, because values with it are never decoded");
     }
     if (!registry.schema(schema.id()).orElse(schema).fingerprint().equals(schema.fingerprint())) {
-      notAllowed("id " + schema.id() + " belongs to another schema");
-      return;
+      throw notAllowed("id " + schema.id() + " belongs to another schema");
     }
     Optional<SubjectVersion> existing =
         registry.subject(addition.subject()).version(addition.number());
     if (existing.isPresent() && existing.get().schemaId() != schema.id()) {
-      notAllowed("version " + addition.number() + " has the id " + existing.get().schemaId());
-    } else {
-      valid();
+      throw notAllowed("version " + addition.number() + " has the id " + existing.get().schemaId());
     }
   }
 
   private static void checkNotImport(Registration request, int nextNumber) {
     if (request.id().isPresent()) {
-      notAllowed("an id can be chosen only in the mode IMPORT");
-      return;
+      throw notAllowed("an id can be chosen only in the mode IMPORT");
     }
-    if (request.version().orElse(nextNumber) == nextNumber) {
-      valid();
-    } else {
-      notAllowed("the next version is " + nextNumber + ", and only an import can choose another");
+    if (request.version().orElse(nextNumber) != nextNumber) {
+      throw notAllowed(
+          "the next version is " + nextNumber + ", and only an import can choose another");
     }
   }
 
@@ -242,7 +226,6 @@ public final class SchemaPlanner {
           "subject %s has the maximum of %s versions; permanently delete unused ones"
               .formatted(subject, count));
     }
-    valid();
   }
 
   private void checkReferences(SchemaDefinition definition) {
@@ -254,7 +237,6 @@ public final class SchemaPlanner {
                 .formatted(reference.version(), reference.subject()));
       }
     }
-    valid();
   }
 
   private SchemaValidation validationBy(String subject) {
@@ -273,7 +255,6 @@ public final class SchemaPlanner {
   private void checkUsableByTopic(String subject, ParsedSchema schema, ErrorCode code) {
     SchemaValidation validation = validationBy(subject);
     if (validation == SchemaValidation.OFF) {
-      valid();
       return;
     }
     Optional<String> obstacle =
@@ -286,21 +267,18 @@ public final class SchemaPlanner {
           "after this change, the topic of subject %s could not validate its events: %s"
               .formatted(subject, obstacle.get()));
     }
-    valid();
   }
 
   private void checkCompatibility(String subject, Candidate candidate) {
     Compatibility level = registry.compatibility(subject);
-    String summary =
-        "Schema being registered is incompatible with an earlier schema of subject %s (%s): "
-            .formatted(subject, level);
     List<String> reasons =
         candidate.incompatibilities(registry.subject(subject).liveVersions(), level);
     if (!reasons.isEmpty()) {
       throw new ServiceException(
-          ErrorCode.INCOMPATIBLE_SCHEMA, summary + String.join("; ", reasons));
+          ErrorCode.INCOMPATIBLE_SCHEMA,
+          "Schema being registered is incompatible with an earlier schema of subject %s (%s): %s"
+              .formatted(subject, level, String.join("; ", reasons)));
     }
-    valid();
   }
 
   /** Plans the deletion of all versions. The result has their numbers. */
@@ -350,13 +328,11 @@ public final class SchemaPlanner {
                   referrer.subject(),
                   deletion.permanent() ? "permanently first" : "first"));
     }
-    valid();
   }
 
   private void checkRemainingVersions(DeleteVersions deletion) {
     String subject = deletion.subject();
     if (deletion.permanent() || validationBy(subject) == SchemaValidation.OFF) {
-      valid();
       return;
     }
     List<SubjectVersion> remaining =
@@ -389,15 +365,11 @@ public final class SchemaPlanner {
       return unchanged(effective);
     }
     requireOperator("change the settings of the schema registry");
-    if (subject.equals(SchemaRegistry.DEFAULTS)) {
-      valid();
-    } else {
+    if (!subject.equals(SchemaRegistry.DEFAULTS)) {
       checkName(subject);
     }
     if (updated.mode().equals(own.mode())) {
       checkWritable(subject);
-    } else {
-      valid();
     }
     return new Plan<>(Optional.of(new SchemaChange.ReplaceSettings(subject, updated)), effective);
   }
@@ -413,7 +385,7 @@ public final class SchemaPlanner {
             ? !registry.versions().allMatch(SubjectVersion::deleted)
             : registry.subject(subject).latest().isPresent();
     if (mode == RegistryMode.IMPORT && registry.mode(subject) != mode && hasVersions && !force) {
-      return notAllowed("schemas exist already; set force=true to import in addition to them");
+      throw notAllowed("schemas exist already; set force=true to import in addition to them");
     }
     return configure(subject, settings -> settings.withMode(Optional.of(mode)));
   }
@@ -422,9 +394,7 @@ public final class SchemaPlanner {
     return new Plan<>(Optional.empty(), result);
   }
 
-  private static void valid() {}
-
-  private static <T> T notAllowed(String detail) {
-    throw new ServiceException(ErrorCode.SCHEMA_CHANGE_NOT_ALLOWED, detail);
+  private static ServiceException notAllowed(String detail) {
+    return new ServiceException(ErrorCode.SCHEMA_CHANGE_NOT_ALLOWED, detail);
   }
 }

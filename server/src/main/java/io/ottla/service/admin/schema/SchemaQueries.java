@@ -7,7 +7,6 @@ import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
 import io.ottla.state.schema.SchemaRegistry;
@@ -26,8 +25,8 @@ public final class SchemaQueries {
   private SchemaQueries() {}
 
   /**
-   * Returns the schema with this id, or {@code SCHEMA_NOT_FOUND}. A live version is preferred,
-   * because clients cannot fetch the references of another.
+   * Returns the schema with this id, or fails with {@code SCHEMA_NOT_FOUND}. A live version is
+   * preferred, because clients cannot fetch the references of another.
    */
   public static RegisteredSchema schema(SchemaRegistry registry, int id) {
     Optional<RegisteredSchema> live =
@@ -35,29 +34,33 @@ public final class SchemaQueries {
             .filter(version -> !version.deleted())
             .map(SubjectVersion::schema)
             .findFirst();
-    return require(live.or(() -> registry.schema(id)), ErrorCode.SCHEMA_NOT_FOUND, "Schema " + id);
+    return live.or(() -> registry.schema(id))
+        .orElseThrow(() -> notFound(ErrorCode.SCHEMA_NOT_FOUND, "Schema " + id));
   }
 
-  /** Returns at least one version, in ascending order, or {@code SUBJECT_NOT_FOUND}. */
+  /** Returns at least one version, in ascending order, or fails with {@code SUBJECT_NOT_FOUND}. */
   public static List<SubjectVersion> versions(
       SchemaRegistry registry, String name, boolean includeDeleted) {
     Subject subject = registry.subject(name);
     List<SubjectVersion> versions = includeDeleted ? subject.versions() : subject.liveVersions();
-    return require(
-        versions.isEmpty() ? Optional.empty() : Optional.of(versions),
-        ErrorCode.SUBJECT_NOT_FOUND,
-        "Subject '" + ServiceError.abbreviate(name) + "'");
+    if (versions.isEmpty()) {
+      throw notFound(
+          ErrorCode.SUBJECT_NOT_FOUND, "Subject '" + ServiceError.abbreviate(name) + "'");
+    }
+    return versions;
   }
 
-  /** Returns a version, {@code SUBJECT_NOT_FOUND} or {@code SCHEMA_VERSION_NOT_FOUND}. */
+  /**
+   * Returns a version, or fails with {@code SUBJECT_NOT_FOUND} or {@code SCHEMA_VERSION_NOT_FOUND}.
+   */
   public static SubjectVersion version(
       SchemaRegistry registry, String subject, OptionalInt number, boolean includeDeleted) {
     List<SubjectVersion> versions = versions(registry, subject, includeDeleted);
     int wanted = number.orElse(versions.getLast().number());
-    return require(
-        versions.stream().filter(version -> version.number() == wanted).findAny(),
-        ErrorCode.SCHEMA_VERSION_NOT_FOUND,
-        "Version " + wanted);
+    return versions.stream()
+        .filter(version -> version.number() == wanted)
+        .findAny()
+        .orElseThrow(() -> notFound(ErrorCode.SCHEMA_VERSION_NOT_FOUND, "Version " + wanted));
   }
 
   /** Returns the latest version with the same text or else the same normal form. May block. */
@@ -67,18 +70,9 @@ public final class SchemaQueries {
       SchemaDefinition definition,
       boolean includeDeleted) {
     List<SubjectVersion> versions = versions(registry, subject, includeDeleted);
-    return lookUp(registry, versions, definition);
-  }
-
-  private static SubjectVersion lookUp(
-      SchemaRegistry registry, List<SubjectVersion> versions, SchemaDefinition definition) {
-    Optional<SubjectVersion> identical = findIdentical(versions, definition);
-    return identical.isPresent()
-        ? identical.get()
-        : Candidate.use(
-            registry,
-            definition,
-            candidate -> require(candidate.findIn(versions), ErrorCode.SCHEMA_NOT_FOUND, "Schema"));
+    return findIdentical(versions, definition)
+        .or(() -> Candidate.use(registry, definition, candidate -> candidate.findIn(versions)))
+        .orElseThrow(() -> notFound(ErrorCode.SCHEMA_NOT_FOUND, "Schema"));
   }
 
   /** Needs no parser, so a producer that restarts does not wait for other clients' checks. */
@@ -155,10 +149,7 @@ public final class SchemaQueries {
     return schema.type().equals(SchemaFormat.AVRO.name());
   }
 
-  private static <T> T require(Optional<T> value, ErrorCode code, String name) {
-    return value
-        .map(ServiceResult::ok)
-        .orElseGet(() -> ServiceResult.rejected(code, name + " not found."))
-        .orThrow();
+  private static ServiceException notFound(ErrorCode code, String name) {
+    return new ServiceException(code, name + " not found.");
   }
 }

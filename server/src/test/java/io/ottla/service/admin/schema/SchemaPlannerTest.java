@@ -1,5 +1,6 @@
 package io.ottla.service.admin.schema;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.DescriptorProtos;
@@ -39,6 +40,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -80,19 +82,8 @@ class SchemaPlannerTest {
             "AVRO", "[\"E\"]", List.of(new Reference("E", "a", 1)), Optional.of("{\"a\":1}"));
 
     golden.add("a version", MetadataCodec.encode(commit(register("a", "AB"))));
-    golden.add(
-        "a reference",
-        MetadataCodec.encode(
-            commit(
-                ServiceResult.of(
-                    () ->
-                        planner()
-                            .register(
-                                new Registration(
-                                    "b", referrer, OptionalInt.empty(), OptionalInt.empty()))))));
-    golden.add(
-        "a deletion",
-        MetadataCodec.encode(commit(ServiceResult.of(() -> planner().deleteSubject("b", false)))));
+    golden.add("a reference", MetadataCodec.encode(commit(registerAs("operator", "b", referrer))));
+    golden.add("a deletion", MetadataCodec.encode(commit(planner().deleteSubject("b", false))));
     golden.add("settings", MetadataCodec.encode(setLevel(Compatibility.FULL)));
     golden.add("the state in a checkpoint", metadata.capture().state());
 
@@ -117,7 +108,8 @@ class SchemaPlannerTest {
 
     List<String> accepted =
         Stream.of("ABC", "BCD", "B", "C", "CB", "D")
-            .filter(symbols -> register("s", symbols) instanceof ServiceResult.Ok)
+            .filter(
+                symbols -> ServiceResult.of(() -> register("s", symbols)).toOptional().isPresent())
             .toList();
 
     assertThat(String.join(" ", accepted)).isEqualTo(expected);
@@ -127,7 +119,7 @@ class SchemaPlannerTest {
   void suggestedCommandQuotesTheSubject() throws IOException {
     commit(register("it's $a", "A"));
 
-    assertThat(register("it's $a", "B").toString())
+    assertThat(errorOf(() -> register("it's $a", "B")).detail())
         .contains("ottla schema compatibility 'it'\\''s $a' --set");
   }
 
@@ -140,7 +132,7 @@ class SchemaPlannerTest {
     assertThat(succeeds(first)).isTrue();
     assertThat(succeeds(rival)).isFalse();
     assertThat(succeeds(unrelated)).isTrue();
-    assertRejected(register("s", "B"), ErrorCode.INCOMPATIBLE_SCHEMA);
+    assertRejected(() -> register("s", "B"), ErrorCode.INCOMPATIBLE_SCHEMA);
   }
 
   @Test
@@ -170,26 +162,24 @@ class SchemaPlannerTest {
   void producerCannotChangeWhatATopicAcceptsEvenInARace() throws IOException {
     commit(register("t-value", "A"));
     var wider = new Registration("t-value", enumOf("AB"), OptionalInt.empty(), OptionalInt.empty());
-    var lateRegistration = commandOf(ServiceResult.of(() -> planner("produce:t").register(wider)));
-    var lateDeletion = commandOf(ServiceResult.of(() -> planner().deleteSubject("t-value", false)));
+    var lateRegistration = commandOf(planner("produce:t").register(wider));
+    var lateDeletion = commandOf(planner().deleteSubject("t-value", false));
 
     validate(SchemaValidation.FRAMED);
 
     assertThat(succeeds(lateRegistration)).isFalse();
     assertThat(succeeds(lateDeletion)).isFalse();
-    assertRejected(
-        ServiceResult.of(() -> planner("produce:t").register(wider)), ErrorCode.FORBIDDEN);
-    assertRejected(
-        ServiceResult.of(() -> planner().deleteSubject("t-value", false)), ErrorCode.SCHEMA_IN_USE);
-    commit(ServiceResult.of(() -> planner("register:t-*").register(wider)));
-    commit(ServiceResult.of(() -> planner().deleteVersion("t-value", OptionalInt.empty(), false)));
+    assertRejected(() -> planner("produce:t").register(wider), ErrorCode.FORBIDDEN);
+    assertRejected(() -> planner().deleteSubject("t-value", false), ErrorCode.SCHEMA_IN_USE);
+    commit(planner("register:t-*").register(wider));
+    commit(planner().deleteVersion("t-value", OptionalInt.empty(), false));
   }
 
   @Test
   void topicCannotBeginToValidateAfterItsSubjectBecameUnsuitable() throws IOException {
     commit(register("t-value", "A"));
     validate(SchemaValidation.PLAIN);
-    commit(ServiceResult.of(() -> planner().deleteSubject("t-value", false)));
+    commit(planner().deleteSubject("t-value", false));
     validate(SchemaValidation.FRAMED);
     TopicConfig config = TopicConfig.defaults(1).withSchemaValidation(SchemaValidation.FRAMED);
 
@@ -213,25 +203,15 @@ class SchemaPlannerTest {
       var referrer =
           new SchemaDefinition(
               "AVRO", "[\"E\"]", List.of(new Reference("E", team, 1)), Optional.empty());
-      commit(
-          ServiceResult.of(
-              () ->
-                  planner()
-                      .register(
-                          new Registration(
-                              team + "-value",
-                              referrer,
-                              OptionalInt.empty(),
-                              OptionalInt.empty()))));
+      commit(registerAs("operator", team + "-value", referrer));
     }
-    commit(ServiceResult.of(() -> planner().deleteSubject("old-value", false)));
-    commit(ServiceResult.of(() -> planner().deleteSubject("old", false)));
+    commit(planner().deleteSubject("old-value", false));
+    commit(planner().deleteSubject("old", false));
 
     SchemaRegistry registry = metadata.view().schemas();
     SubjectVersion live = registry.subject("new-value").latest().orElseThrow();
     assertThat(registry.versionsOf(live.schemaId())).hasSize(2);
-    assertThat(ServiceResult.of(() -> SchemaQueries.schema(registry, live.schemaId())).toOptional())
-        .contains(live.schema());
+    assertThat(SchemaQueries.schema(registry, live.schemaId())).isEqualTo(live.schema());
   }
 
   @Test
@@ -245,14 +225,7 @@ class SchemaPlannerTest {
     String descriptor = Base64.getEncoder().encodeToString(file.build().toByteArray());
     var definition = new SchemaDefinition("PROTOBUF", descriptor, List.of(), Optional.empty());
 
-    assertThat(
-            ServiceResult.of(
-                () ->
-                    planner()
-                        .register(
-                            new Registration(
-                                "s", definition, OptionalInt.empty(), OptionalInt.empty()))))
-        .asString()
+    assertThat(errorOf(() -> registerAs("operator", "s", definition)).detail())
         .contains("much larger than its descriptor");
   }
 
@@ -261,20 +234,15 @@ class SchemaPlannerTest {
     setLevel(Compatibility.NONE);
     commit(register("t-value", "A"));
     commit(
-        ServiceResult.of(
-            () ->
-                planner()
-                    .register(
-                        new Registration(
-                            "t-value",
-                            new SchemaDefinition("JSON", "{}", List.of(), Optional.empty()),
-                            OptionalInt.empty(),
-                            OptionalInt.empty()))));
+        registerAs(
+            "operator",
+            "t-value",
+            new SchemaDefinition("JSON", "{}", List.of(), Optional.empty())));
     validate(SchemaValidation.PLAIN);
 
-    assertRejected(register("t-value", "B"), ErrorCode.INVALID_SCHEMA);
+    assertRejected(() -> register("t-value", "B"), ErrorCode.INVALID_SCHEMA);
     assertRejected(
-        ServiceResult.of(() -> planner().deleteVersion("t-value", OptionalInt.of(2), false)),
+        () -> planner().deleteVersion("t-value", OptionalInt.of(2), false),
         ErrorCode.SCHEMA_IN_USE);
     commit(register("t-key", "B"));
   }
@@ -289,15 +257,13 @@ class SchemaPlannerTest {
     assertThat(apply(commandOf(register("next", "A"))))
         .isInstanceOf(MetadataResult.OverLimit.class);
     commit(
-        ServiceResult.of(
-            () ->
-                planner("produce:t")
-                    .register(
-                        new Registration(
-                            "t-value", enumOf("A"), OptionalInt.empty(), OptionalInt.empty()))));
+        planner("produce:t")
+            .register(
+                new Registration(
+                    "t-value", enumOf("A"), OptionalInt.empty(), OptionalInt.empty())));
     for (String subject : List.of("s0", "s1")) {
-      commit(ServiceResult.of(() -> planner().deleteSubject(subject, false)));
-      commit(ServiceResult.of(() -> planner().deleteSubject(subject, true)));
+      commit(planner().deleteSubject(subject, false));
+      commit(planner().deleteSubject(subject, true));
     }
     commit(register("next", "A"));
   }
@@ -307,19 +273,18 @@ class SchemaPlannerTest {
   @ValueSource(ints = {1, 2, 3})
   @Tag("merge")
   void lateAndRepeatedCommandsKeepTheInvariants(int seed) throws IOException {
-    record Pending(Supplier<ServiceResult<? extends Plan<?>>> request, MetadataCommand command) {}
+    record Pending(Supplier<Plan<?>> request, MetadataCommand command) {}
 
     Random random = new Random(seed);
     List<Pending> pending = new ArrayList<>();
     for (int step = 0; step < 600; step++) {
       var request = randomRequest(random);
-      var plan = request.get();
-      if (!isChange(plan)) {
+      if (!isChange(request)) {
         continue;
       }
-      pending.addFirst(new Pending(request, commandOf(plan)));
+      pending.addFirst(new Pending(request, commandOf(request.get())));
       Pending next = pending.get(random.nextInt(Math.min(3, pending.size())));
-      boolean isStillValid = isChange(next.request().get());
+      boolean isStillValid = isChange(next.request());
 
       if (succeeds(next.command())) {
         assertThat(isStillValid).as("%s", next.command()).isTrue();
@@ -329,7 +294,7 @@ class SchemaPlannerTest {
     assertThat(metadata.view().schemas().revision()).isGreaterThan(30);
   }
 
-  private Supplier<ServiceResult<? extends Plan<?>>> randomRequest(Random random) {
+  private Supplier<Plan<?>> randomRequest(Random random) {
     String subject = "s" + random.nextInt(3);
     String symbols = List.of("A", "B", "AB", "ABC").get(random.nextInt(4));
     int number = 1 + random.nextInt(2);
@@ -342,20 +307,10 @@ class SchemaPlannerTest {
     return switch (random.nextInt(7)) {
       case 0 -> () -> register(subject, symbols);
       case 1 -> () -> importAs(subject, symbols, id, number);
-      case 2, 3 ->
-          () ->
-              ServiceResult.of(
-                  () ->
-                      planner()
-                          .register(
-                              new Registration(
-                                  subject, referrer, OptionalInt.empty(), OptionalInt.empty())));
-      case 4 ->
-          () ->
-              ServiceResult.of(
-                  () -> planner().deleteVersion(subject, OptionalInt.of(number), flag));
-      case 5 -> () -> ServiceResult.of(() -> planner().deleteSubject(subject, flag));
-      default -> () -> ServiceResult.of(() -> planner().configure(subject, own -> own.with(level)));
+      case 2, 3 -> () -> registerAs("operator", subject, referrer);
+      case 4 -> () -> planner().deleteVersion(subject, OptionalInt.of(number), flag);
+      case 5 -> () -> planner().deleteSubject(subject, flag);
+      default -> () -> planner().configure(subject, own -> own.with(level));
     };
   }
 
@@ -385,23 +340,14 @@ class SchemaPlannerTest {
         metadata.view(), Permissions.parse(permissions).assignedTo(Owner.of("token", permissions)));
   }
 
-  private ServiceResult<Plan<SchemaPlanner.Registered>> register(String subject, String symbols) {
-    return ServiceResult.of(
-        () ->
-            planner()
-                .register(
-                    new Registration(
-                        subject, enumOf(symbols), OptionalInt.empty(), OptionalInt.empty())));
+  private Plan<SchemaPlanner.Registered> register(String subject, String symbols) {
+    return registerAs("operator", subject, enumOf(symbols));
   }
 
-  private ServiceResult<Plan<SchemaPlanner.Registered>> registerAs(
+  private Plan<SchemaPlanner.Registered> registerAs(
       String permissions, String subject, SchemaDefinition definition) {
-    return ServiceResult.of(
-        () ->
-            planner(permissions)
-                .register(
-                    new Registration(
-                        subject, definition, OptionalInt.empty(), OptionalInt.empty())));
+    return planner(permissions)
+        .register(new Registration(subject, definition, OptionalInt.empty(), OptionalInt.empty()));
   }
 
   /** Avro's Java library accepts comments, but those of other languages do not. */
@@ -409,21 +355,16 @@ class SchemaPlannerTest {
     return new SchemaDefinition("AVRO", "/* mine */" + avro.text(), List.of(), Optional.empty());
   }
 
-  private ServiceResult<Plan<SchemaPlanner.Registered>> importAs(
+  private Plan<SchemaPlanner.Registered> importAs(
       String subject, String symbols, int id, int version) {
-    return ServiceResult.of(
-        () ->
-            planner()
-                .register(
-                    new Registration(
-                        subject, enumOf(symbols), OptionalInt.of(id), OptionalInt.of(version)),
-                    true));
+    return planner()
+        .register(
+            new Registration(subject, enumOf(symbols), OptionalInt.of(id), OptionalInt.of(version)),
+            true);
   }
 
   private MetadataCommand setLevel(Compatibility level) throws IOException {
-    return commit(
-        ServiceResult.of(
-            () -> planner().configure(SchemaRegistry.DEFAULTS, own -> own.with(level))));
+    return commit(planner().configure(SchemaRegistry.DEFAULTS, own -> own.with(level)));
   }
 
   private void validate(SchemaValidation validation) throws IOException {
@@ -441,29 +382,25 @@ class SchemaPlannerTest {
         Optional.empty());
   }
 
-  private static int idOf(ServiceResult<Plan<SchemaPlanner.Registered>> result) {
-    return result.toOptional().orElseThrow().result().id();
+  private static int idOf(Plan<SchemaPlanner.Registered> plan) {
+    return plan.result().id();
   }
 
-  private static boolean isChange(ServiceResult<? extends Plan<?>> result) {
-    return result.toOptional().flatMap(Plan::change).isPresent();
+  private static boolean isChange(Supplier<Plan<?>> request) {
+    return ServiceResult.of(request::get).toOptional().flatMap(Plan::change).isPresent();
   }
 
-  private static void assertRejected(ServiceResult<?> result, ErrorCode code) {
-    assertThat(result)
-        .isInstanceOfSatisfying(
-            ServiceResult.Rejected.class,
-            rejected -> assertThat(rejected.error().code()).isEqualTo(code));
+  private static void assertRejected(Executable request, ErrorCode code) {
+    assertThat(errorOf(request).code()).isEqualTo(code);
   }
 
-  private MetadataCommand commandOf(ServiceResult<? extends Plan<?>> result) {
-    assertThat(isChange(result)).as("%s", result).isTrue();
-    return MetadataCommand.ChangeSchemas.basedOn(
-        metadata.view(), result.toOptional().flatMap(Plan::change).orElseThrow());
+  private MetadataCommand commandOf(Plan<?> plan) {
+    assertThat(plan.change()).as("%s", plan).isPresent();
+    return MetadataCommand.ChangeSchemas.basedOn(metadata.view(), plan.change().orElseThrow());
   }
 
-  private MetadataCommand commit(ServiceResult<? extends Plan<?>> result) throws IOException {
-    MetadataCommand command = commandOf(result);
+  private MetadataCommand commit(Plan<?> plan) throws IOException {
+    MetadataCommand command = commandOf(plan);
     assertThat(succeeds(command)).isTrue();
     return command;
   }

@@ -7,7 +7,6 @@ import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;
 import io.ottla.content.schema.SchemaViolationException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaChange;
@@ -238,10 +237,6 @@ class SharedIdPropertyTest {
 
   private ParsedSchema parse(RegisteredSchema schema) {
     return CompiledSchemas.parse(registry, schema.definition());
-  }
-
-  private static <T> T valueOf(ServiceResult<T> result) {
-    return result.toOptional().orElseThrow(() -> new AssertionError(result));
   }
 
   private String object(String... members) {
