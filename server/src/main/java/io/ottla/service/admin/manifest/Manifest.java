@@ -1,6 +1,7 @@
 package io.ottla.service.admin.manifest;
 
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.schema.Registration;
@@ -77,6 +78,15 @@ public record Manifest(
    *     configs.segment.ms}
    */
   public record Location(int line, Map<String, Integer> fieldLines) {
+    /** Runs a check of the entry, and adds the line to its rejection. */
+    void check(Runnable check) {
+      try {
+        check.run();
+      } catch (ServiceException e) {
+        throw locate(e.error()).exception();
+      }
+    }
+
     /** Adds the line of the field that caused an error, or else that of the entry. */
     public ServiceError locate(ServiceError error) {
       return error.atLine(

@@ -3,10 +3,9 @@ package io.ottla.service.admin.manifest;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Permissions;
@@ -29,7 +28,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -70,84 +68,71 @@ public final class Manifests {
 
   /** Returns the changes that {@link #apply} would make if it were forced. */
   public List<ResourceChange> dryRun(Optional<String> cluster, Manifest manifest) {
-    return changesOf(plan(cluster, manifest));
+    List<Step> steps =
+        deployment
+            .creator()
+            .preview(cluster)
+            .map(view -> planAgainst(Optional.empty(), view, manifest, /* isForced= */ true))
+            .orElseGet(() -> planForExistingCluster(cluster, manifest, /* isForced= */ true));
+    return steps.stream().map(Step::change).toList();
   }
 
   /**
    * Creates and updates the declared resources, and blocks until they are usable. Creates the
    * cluster {@code main} if no cluster exists.
    *
-   * @return the changes, or an error. Its message says so if some changes may have been made
+   * @return the changes
+   * @throws ServiceException its message says so if some changes may have been made
    */
   public List<ResourceChange> apply(Optional<String> cluster, Manifest manifest, boolean isForced) {
     Optional<ClusterView> preview = deployment.creator().preview(cluster);
-    if (preview.isEmpty()) {
-      return applyToCluster(cluster, manifest, isForced);
+    if (preview.isPresent()
+        && planAgainst(Optional.empty(), preview.get(), manifest, isForced).isEmpty()) {
+      return List.of();
     }
-    List<Step> steps = planAgainst(Optional.empty(), preview.get(), manifest, isForced);
-    return steps.isEmpty() ? List.of() : applyToCluster(cluster, manifest, isForced);
-  }
-
-  private List<ResourceChange> applyToCluster(
-      Optional<String> name, Manifest manifest, boolean isForced) {
-    deployment.creator().ensureCluster(name);
-    List<Step> stepsTmp0 = planForExistingCluster(name, manifest, isForced);
-    List<Step> steps = isForced ? stepsTmp0 : requireNoDataLoss(stepsTmp0);
-    return run(steps, () -> ServiceResult.of(() -> applyToCluster(name, manifest, isForced)));
-  }
-
-  private List<Step> plan(Optional<String> name, Manifest manifest) {
-    return deployment
-        .creator()
-        .preview(name)
-        .map(
-            view ->
-                ServiceResult.of(
-                    () -> planAgainst(Optional.empty(), view, manifest, /* isForced= */ true)))
-        .orElseGet(
-            () ->
-                ServiceResult.of(
-                    () -> planForExistingCluster(name, manifest, /* isForced= */ true)))
-        .orThrow();
+    List<ResourceChange> changes = new ArrayList<>();
+    while (true) {
+      deployment.creator().ensureCluster(cluster);
+      List<Step> steps = planForExistingCluster(cluster, manifest, isForced);
+      if (!isForced) {
+        requireNoDataLoss(steps);
+      }
+      List<ResourceChange> made = run(steps);
+      changes.addAll(made);
+      if (made.size() == steps.size()) {
+        return changes;
+      }
+      // Other requests have created some of the resources, possibly with other settings.
+    }
   }
 
   private List<Step> planForExistingCluster(
       Optional<String> name, Manifest manifest, boolean isForced) {
-    ServingCluster clusterTmp1 = currentCluster(name);
-    ServingCluster cluster =
-        name.isPresent() ? clusterTmp1 : requireReachable(clusterTmp1, manifest);
-    return planAgainst(Optional.of(cluster), cluster.view(), manifest, isForced);
-  }
-
-  /** Fails if requests without a cluster name would not reach a topic of the manifest. */
-  private ServingCluster requireReachable(ServingCluster cluster, Manifest manifest) {
-    ServiceResult<Done> result = ServiceResult.ok(Done.DONE);
-    for (Manifest.TopicEntry entry : manifest.topics()) {
-      result =
-          result.then(
-              _ ->
-                  ServiceResult.ofVoid(
-                          () ->
-                              deployment
-                                  .topicClaimer()
-                                  .requireReachable(cluster, entry.request().name()))
-                      .mapError(entry.location()::locate));
+    ServingCluster cluster = currentCluster(name);
+    if (name.isEmpty()) {
+      // Requests without a cluster name must reach the topics of the manifest.
+      for (Manifest.TopicEntry entry : manifest.topics()) {
+        String topic = entry.request().name();
+        entry.location().check(() -> deployment.topicClaimer().requireReachable(cluster, topic));
+      }
     }
-    result.orThrow();
-    return cluster;
+    return planAgainst(Optional.of(cluster), cluster.view(), manifest, isForced);
   }
 
   private List<Step> planAgainst(
       Optional<ServingCluster> cluster, ClusterView view, Manifest manifest, boolean isForced) {
     var schemas = new SchemaSteps(new Schemas(deployment, permissions), permissions, view);
     List<Step> first = schemas.plan(manifest.schemas());
-    List<Step> rest = planner(cluster, schemas.view()).plan(manifest, isForced);
-    return Stream.concat(first.stream(), rest.stream()).toList();
-  }
-
-  private ManifestPlanner planner(Optional<ServingCluster> cluster, ClusterView view) {
-    return new ManifestPlanner(
-        topics, queues, webhooks, incomingWebhooks, cluster, view, deployment.isDev());
+    var planner =
+        new ManifestPlanner(
+            topics,
+            queues,
+            webhooks,
+            incomingWebhooks,
+            cluster,
+            schemas.view(),
+            deployment.isDev());
+    return Stream.concat(first.stream(), planner.plan(manifest, isForced).stream()).toList();
   }
 
   /** Resolves a cluster whose view is current, because a stale one could hide a difference. */
@@ -159,7 +144,7 @@ public final class Manifests {
     return cluster;
   }
 
-  private static List<Step> requireNoDataLoss(List<Step> steps) {
+  private static void requireNoDataLoss(List<Step> steps) {
     for (Step step : steps) {
       ResourceChange change = step.change();
       for (ResourceChange.FieldChange field : change.fields()) {
@@ -173,37 +158,28 @@ public final class Manifests {
         }
       }
     }
-    return steps;
   }
 
   /**
-   * Runs the steps, and returns the changes that they made.
-   *
-   * @param applyAgain called at the end if other requests have created some of the resources, whose
-   *     settings may differ from the declared ones
+   * Runs the steps, and returns their changes. Skips those that fail with one of {@link
+   * #CONFLICTS}.
    */
-  private static List<ResourceChange> run(
-      List<Step> steps, Supplier<ServiceResult<List<ResourceChange>>> applyAgain) {
+  private static List<ResourceChange> run(List<Step> steps) {
     List<ResourceChange> changes = new ArrayList<>();
     for (Step step : steps) {
-      if (!(step.action().get() instanceof ServiceResult.Rejected<?>(ServiceError error))) {
+      try {
+        step.action().run();
         changes.add(step.change());
-      } else if (!CONFLICTS.contains(error.code())) {
-        String progress =
-            "stopped after %s of %s changes (apply the manifest again to finish)"
-                .formatted(changes.size(), steps.size());
-        throw step.location().locate(error.withContext(progress)).exception();
+      } catch (ServiceException e) {
+        if (!CONFLICTS.contains(e.code())) {
+          String progress =
+              "stopped after %s of %s changes (apply the manifest again to finish)"
+                  .formatted(changes.size(), steps.size());
+          throw step.location().locate(e.error().withContext(progress)).exception();
+        }
       }
     }
-    if (changes.size() == steps.size()) {
-      return changes;
-    }
-    List<ResourceChange> rest = applyAgain.get().orThrow();
-    return Stream.concat(changes.stream(), rest.stream()).toList();
-  }
-
-  private static List<ResourceChange> changesOf(List<Step> steps) {
-    return steps.stream().map(Step::change).toList();
+    return changes;
   }
 
   /** The fields of each resource of a cluster. All but the schemas are sorted by name. */
@@ -229,17 +205,11 @@ public final class Manifests {
     if (!withUrls && !withSecrets) {
       audit.cancel();
     }
-    ServiceResult<ClusterView> snapshot =
-        deployment
-            .creator()
-            .preview(cluster)
-            .map(ServiceResult::ok)
-            .orElseGet(
-                () -> ServiceResult.of(() -> currentCluster(cluster)).map(ServingCluster::view));
-    audit.in(snapshot.toOptional().flatMap(ClusterView::identity).map(ClusterIdentity::name));
     return audit.call(
         () -> {
-          ClusterView view = snapshot.orThrow();
+          ClusterView view =
+              deployment.creator().preview(cluster).orElseGet(() -> currentCluster(cluster).view());
+          audit.in(view.identity().map(ClusterIdentity::name));
           return export(view, withUrls, withSecrets);
         });
   }
