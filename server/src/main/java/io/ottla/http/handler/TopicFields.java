@@ -140,7 +140,7 @@ final class TopicFields {
       if (given != null
           && !given.equals(stored.get(entry.getKey()))
           && !given.equals(previous.get(entry.getKey()))) {
-        TopicSettings.invalid(
+        throw TopicSettings.invalid(
             entry.getKey(), "contradicts the field for the same setting: remove one of them");
       }
     }

@@ -56,7 +56,8 @@ public final class AdministerFeatures {
   /**
    * Raises the feature level, after which builds that do not support it cannot start. Idempotent.
    *
-   * @return the new state, or {@code INVALID_FEATURE_LEVEL} if the level is below the current one,
+   * @return the new state
+   * @throws ServiceException {@code INVALID_FEATURE_LEVEL} if the level is below the current one,
    *     or if a node is unreachable or does not support it
    */
   public Features upgrade(int level) {

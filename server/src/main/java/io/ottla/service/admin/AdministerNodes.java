@@ -18,7 +18,6 @@ import io.ottla.cluster.placement.VoterMove;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.NodeDescription.HostedBroker;
@@ -200,8 +199,8 @@ public final class AdministerNodes {
    * lost node's brokers, which are rebuilt from the other replicas.
    *
    * @param peerAddress selects the new node; may be empty if only one is waiting
-   * @return the updated node list, or an error such as {@code NODE_IN_USE} if the node is still
-   *     reachable
+   * @return the updated node list
+   * @throws ServiceException for example {@code NODE_IN_USE} if the node is still reachable
    */
   public NodeList replace(int id, Optional<String> peerAddress) {
     var audit =
@@ -227,17 +226,14 @@ public final class AdministerNodes {
    *
    * @param isLost whether to rebuild them from the other replicas now, instead of waiting for an
    *     unreachable node to return
-   * @return the updated node list; {@code NOT_ENOUGH_NODES} if fewer than three nodes would remain,
-   *     or {@code NODE_IN_USE} if a node that is declared lost is reachable
+   * @return the updated node list
+   * @throws ServiceException {@code NOT_ENOUGH_NODES} if fewer than three nodes would remain, or
+   *     {@code NODE_IN_USE} if a node that is declared lost is reachable
    */
   public NodeList drain(int id, boolean isLost) {
     var audit =
         AuditedOperation.begin(OperationType.NODE_DRAIN, Integer.toString(id)).with("lost", isLost);
-    return audit.call(
-        () -> {
-          Nodes nodes = requireNode(id, "drain");
-          return drain(nodes, id, isLost);
-        });
+    return audit.call(() -> drain(requireNode(id, "drain"), id, isLost));
   }
 
   private static NodeList drain(Nodes nodes, int id, boolean isLost) {
@@ -271,10 +267,7 @@ public final class AdministerNodes {
     var audit = AuditedOperation.begin(OperationType.NODE_CANCEL_DRAIN, Integer.toString(id));
     var command = new TopologyCommand.DrainNode(id, false);
     return audit.call(
-        () -> {
-          Nodes nodes = requireNode(id, "drain");
-          return changeTopology(nodes, command, ErrorCode.NODE_NOT_FOUND);
-        });
+        () -> changeTopology(requireNode(id, "drain"), command, ErrorCode.NODE_NOT_FOUND));
   }
 
   /** Removes a drained node from the deployment, and returns the updated node list. */
@@ -282,10 +275,7 @@ public final class AdministerNodes {
     var audit = AuditedOperation.begin(OperationType.NODE_REMOVE, Integer.toString(id));
     var command = new TopologyCommand.RemoveNode(id);
     return audit.call(
-        () -> {
-          Nodes nodes = requireNode(id, "remove");
-          return changeTopology(nodes, command, ErrorCode.NODE_IN_USE);
-        });
+        () -> changeTopology(requireNode(id, "remove"), command, ErrorCode.NODE_IN_USE));
   }
 
   private static NodeList changeTopology(
@@ -297,13 +287,11 @@ public final class AdministerNodes {
     return deployment
         .nodes()
         .filter(nodes -> nodes.members().ids().contains(id))
-        .map(ServiceResult::ok)
-        .orElseGet(
+        .orElseThrow(
             () ->
-                ServiceResult.rejected(
+                new ServiceException(
                     ErrorCode.NODE_NOT_FOUND,
-                    "this deployment has no node %d to %s".formatted(id, verb)))
-        .orThrow();
+                    "this deployment has no node %d to %s".formatted(id, verb)));
   }
 
   private interface NodeChange {

@@ -9,7 +9,6 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
@@ -23,7 +22,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
-import java.util.function.Supplier;
 
 /**
  * Creates, alters and deletes clusters, and stops and starts their brokers. Stopping a broker is
@@ -77,10 +75,12 @@ public final class Clusters {
     int partitions = request.partitions().orElse(deployment.defaultPartitions());
     double retentionHours = request.retentionHours().orElse(ClusterCreator.RETENTION_HOURS);
     if (!Names.isClusterName(request.name())) {
-      return invalid("name", "name must match " + Names.CLUSTER_REGEX);
+      throw ServiceError.invalid("name", "name must match " + Names.CLUSTER_REGEX).exception();
     }
     if (brokers < 1 || brokers > deployment.maxBrokers()) {
-      return invalid("num_brokers", "num_brokers must be between 1 and " + deployment.maxBrokers());
+      throw ServiceError.invalid(
+              "num_brokers", "num_brokers must be between 1 and " + deployment.maxBrokers())
+          .exception();
     }
     TopicRules.validatePartitions(partitions, maxPartitions);
     TopicRules.validateRetention(retentionHours);
@@ -101,10 +101,6 @@ public final class Clusters {
             retentionHours,
             originalNumber,
             request.kafkaPort()));
-  }
-
-  private static Cluster invalid(String field, String detail) {
-    throw ServiceError.invalid(field, detail).exception();
   }
 
   /**
@@ -141,9 +137,8 @@ public final class Clusters {
     return audit.call(
         () -> {
           Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
-          Cluster expanded =
-              SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment);
-          return ClusterDescriptions.of(expanded);
+          SplitCluster.split(brokers, allowsShorterIdWindow, resolved, deployment);
+          return ClusterDescriptions.of(resolved);
         });
   }
 
@@ -154,24 +149,18 @@ public final class Clusters {
    */
   public void delete(String name, boolean isForced) {
     var audit = AuditedOperation.begin(OperationType.CLUSTER_DELETE, name).in(name);
-    Supplier<ServiceResult<Done>> deletion =
-        () -> ServiceResult.ofVoid(() -> deployment.deleteCluster(name));
     audit.run(
-        () ->
-            ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name)))
-                .toOptional()
-                .map(QueueLosses::ofClusterDeletion)
-                .map(
-                    losses ->
-                        ServiceResult.ofVoid(() -> losses.check(isForced))
-                            .then(
-                                _ ->
-                                    ServiceResult.ofVoid(
-                                        () ->
-                                            losses.logClusterDeletion(
-                                                () -> deletion.get().orThrow()))))
-                .orElseGet(deletion)
-                .orThrow());
+        () -> {
+          Optional<Cluster> online =
+              ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name))).toOptional();
+          if (online.isEmpty()) {
+            deployment.deleteCluster(name);
+            return;
+          }
+          QueueLosses losses = QueueLosses.ofClusterDeletion(online.get());
+          losses.check(isForced);
+          losses.logClusterDeletion(() -> deployment.deleteCluster(name));
+        });
   }
 
   /** Deletes an offline cluster that is selected by its log directory. */
@@ -196,16 +185,12 @@ public final class Clusters {
         AuditedOperation.begin(OperationType.BROKER_STOP, Integer.toString(brokerId))
             .in(cluster)
             .with("mode", mode.name().toLowerCase(Locale.ROOT));
-    return audit.call(
-        () -> {
-          return controlBroker(
-              cluster,
-              brokerId,
-              switch (mode) {
-                case CLEAN -> BrokerAction.STOP;
-                case CRASH -> BrokerAction.CRASH;
-              });
-        });
+    BrokerAction action =
+        switch (mode) {
+          case CLEAN -> BrokerAction.STOP;
+          case CRASH -> BrokerAction.CRASH;
+        };
+    return audit.call(() -> controlBroker(cluster, brokerId, action));
   }
 
   /**
@@ -218,37 +203,17 @@ public final class Clusters {
     return audit.call(() -> controlBroker(cluster, brokerId, BrokerAction.START));
   }
 
-  private BrokerDescription controlBroker(String cluster, int brokerId, BrokerAction action) {
-    ResolvedBroker resolved = findBroker(cluster, brokerId);
-    resolved.cluster.locator().startOrStop(resolved.broker, action);
-    return ClusterDescriptions.describeBroker(
-        resolved.cluster, resolved.broker, stateAfter(resolved, action));
-  }
-
-  /**
-   * Returns the broker's state after an action. For a remote broker, it is inferred from the
-   * action, because status reports arrive with a delay.
-   */
-  private static BrokerState stateAfter(ResolvedBroker resolved, BrokerAction action) {
-    if (resolved.cluster.locator().isLocal(resolved.broker)) {
-      return resolved.broker.state();
-    }
-    return action == BrokerAction.START ? BrokerState.RUNNING : BrokerState.STOPPED;
-  }
-
-  private record ResolvedBroker(Cluster cluster, Broker broker) {}
-
-  private ResolvedBroker findBroker(String cluster, int brokerId) {
-    Cluster resolved = deployment.resolveCluster(Optional.of(cluster));
-    return findBroker(resolved, brokerId);
-  }
-
-  private static ResolvedBroker findBroker(Cluster cluster, int brokerId) {
-    var broker = cluster.broker(brokerId);
-    if (broker.isEmpty()) {
+  private BrokerDescription controlBroker(String name, int brokerId, BrokerAction action) {
+    Cluster cluster = deployment.resolveCluster(Optional.of(name));
+    Broker broker = cluster.broker(brokerId).orElse(null);
+    if (broker == null) {
       throw new ServiceException(
           ErrorCode.BROKER_NOT_FOUND, "cluster " + cluster.name() + " has no broker " + brokerId);
     }
-    return new ResolvedBroker(cluster, broker.get());
+    cluster.locator().startOrStop(broker, action);
+    // A remote broker's state is inferred from the action, because its status reports are delayed.
+    BrokerState inferred = action == BrokerAction.START ? BrokerState.RUNNING : BrokerState.STOPPED;
+    BrokerState state = cluster.locator().isLocal(broker) ? broker.state() : inferred;
+    return ClusterDescriptions.describeBroker(cluster, broker, state);
   }
 }

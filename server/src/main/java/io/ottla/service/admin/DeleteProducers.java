@@ -1,7 +1,7 @@
 package io.ottla.service.admin;
 
+import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Owner;
@@ -23,19 +23,18 @@ public final class DeleteProducers {
    * @param cluster empty for the default cluster
    * @return the number of HTTP producers that were deleted
    */
-  public Integer delete(Optional<String> cluster, Owner owner, Duration minIdle) {
+  public int delete(Optional<String> cluster, Owner owner, Duration minIdle) {
     var audit =
         AuditedOperation.begin(OperationType.PRODUCER_DELETE, owner.id())
             .in(cluster)
             .with("idle_ms", minIdle.toMillis());
-    ServiceResult<Integer> deleted =
-        ServiceResult.of(() -> deployment.resolveCluster(cluster))
-            .then(
-                found -> {
-                  audit.in(found.name());
-                  return ServiceResult.of(
-                      () -> found.maintenance().producerExpiry().expireOwnedBy(owner, minIdle));
-                });
-    return audit.with("deleted", deleted.toOptional()).call(() -> deleted.orThrow());
+    return audit.call(
+        () -> {
+          Cluster found = deployment.resolveCluster(cluster);
+          audit.in(found.name());
+          int deleted = found.maintenance().producerExpiry().expireOwnedBy(owner, minIdle);
+          audit.with("deleted", deleted);
+          return deleted;
+        });
   }
 }

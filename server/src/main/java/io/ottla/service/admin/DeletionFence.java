@@ -4,8 +4,8 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.EndOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.queue.QueueLosses;
 import io.ottla.service.transaction.Outboxes;
@@ -18,6 +18,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -55,10 +56,13 @@ final class DeletionFence {
   /** Fences all available data groups, because any of them can coordinate a transaction. Blocks. */
   static DeletionFence set(Cluster cluster, Topic topic) {
     var fence = new DeletionFence(cluster, topic);
+    try {
+      LeaderRetry.run(cluster, fence::attempt);
+    } catch (ServiceException _) {
+      return fence; // An unavailable group does not prevent the deletion.
+    }
     fence.isComplete =
-        ServiceResult.ofVoid(() -> LeaderRetry.run(cluster, fence::attempt))
-                instanceof ServiceResult.Ok<Done>
-            && Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), fence.deadlineNanos);
+        Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), fence.deadlineNanos);
     return fence;
   }
 
@@ -105,12 +109,12 @@ final class DeletionFence {
 
   /** Counts what the topic contains, writes a restore point, and returns the command. Blocks. */
   DeleteTopic prepareCommand(QueueLosses losses) {
-    DeleteTopic command =
+    Optional<DeleteTopic> complete =
         isComplete
-                && ServiceResult.of(() -> LeaderRetry.call(cluster, () -> countAll(losses)))
-                    instanceof ServiceResult.Ok<DeleteTopic>(DeleteTopic complete)
-            ? complete
-            : new DeleteTopic(topic.id(), losses.countBySource(), List.of(), 0);
+            ? ServiceResult.of(() -> LeaderRetry.call(cluster, () -> countAll(losses))).toOptional()
+            : Optional.empty();
+    DeleteTopic command =
+        complete.orElseGet(() -> new DeleteTopic(topic.id(), losses.countBySource(), List.of(), 0));
     var _ = cluster.backup().flush(remaining());
     return command;
   }

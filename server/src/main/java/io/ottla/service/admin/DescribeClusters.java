@@ -5,11 +5,8 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.cluster.runtime.QuarantineListing;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 
 /** Describes clusters. Thread-safe. */
 public final class DescribeClusters {
@@ -40,9 +37,8 @@ public final class DescribeClusters {
 
   /** Describes a cluster with its topics and quarantined directories. */
   public ClusterDescription describe(String name) {
-    return describe(
-        name,
-        cluster -> ClusterDescriptions.withTopics(cluster, quarantined(cluster), authorization));
+    Cluster cluster = resolve(name);
+    return ClusterDescriptions.withTopics(cluster, quarantined(cluster), authorization);
   }
 
   /**
@@ -50,21 +46,16 @@ public final class DescribeClusters {
    * be thousands.
    */
   public ClusterDescription summarize(String name) {
-    return describe(name, cluster -> ClusterDescriptions.summary(cluster, quarantined(cluster)));
+    Cluster cluster = resolve(name);
+    return ClusterDescriptions.summary(cluster, quarantined(cluster));
   }
 
   private QuarantineListing quarantined(Cluster cluster) {
     return QuarantineListing.of(cluster, deployment.nodes());
   }
 
-  private ClusterDescription describe(
-      String name, Function<Cluster, ClusterDescription> describer) {
-    Optional<ServiceError> authorizationError =
-        ServiceResult.errorOf(() -> authorization.checkCluster(name));
-    if (authorizationError.isPresent()) {
-      throw authorizationError.get().exception();
-    }
-    Cluster cluster = deployment.resolveCluster(Optional.of(name));
-    return describer.apply(cluster);
+  private Cluster resolve(String name) {
+    authorization.checkCluster(name);
+    return deployment.resolveCluster(Optional.of(name));
   }
 }

@@ -9,7 +9,6 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.ResolvedTopic;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Topic;
 import java.util.HashMap;
@@ -40,13 +39,8 @@ public final class DescribeTopics {
     if (clusterName.isEmpty()) {
       return list(deployment.onlineClusters(), page);
     }
-    Optional<ServiceError> authorizationError =
-        ServiceResult.errorOf(() -> authorization.checkCluster(clusterName.get()));
-    if (authorizationError.isPresent()) {
-      throw authorizationError.get().exception();
-    }
-    Cluster cluster = deployment.resolveCluster(clusterName);
-    return list(List.of(cluster), page);
+    authorization.checkCluster(clusterName.get());
+    return list(List.of(deployment.resolveCluster(clusterName)), page);
   }
 
   private Page<TopicDescription> list(List<Cluster> clusters, PageRequest page) {
@@ -76,10 +70,10 @@ public final class DescribeTopics {
 
   /** Describes a topic. If no cluster is named, it is the one that had the name first. */
   public TopicDescription describe(Optional<String> clusterName, String name) {
-    TopicResolver.TopicRef resolvedTmp0 =
+    TopicResolver.TopicRef authorized =
         new AuthorizedTopicResolver(deployment, authorization).topic(clusterName, name);
     ResolvedTopic resolved =
-        deployment.resolveTopic(Optional.of(resolvedTmp0.cluster().name()), name);
+        deployment.resolveTopic(Optional.of(authorized.cluster().name()), name);
     return TopicDescriptions.of(resolved.cluster(), resolved.topic(), authorization);
   }
 

@@ -12,7 +12,6 @@ import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.queue.ErasedJobs;
@@ -78,30 +77,24 @@ public final class Erasures {
             .in(request.cluster())
             .with("keys", request.keys().size())
             .with("force", Optional.of(true).filter(_ -> request.isForced()));
-    return audit.call(
-        () -> {
-          ResolvedTopic found = resolve(request.cluster(), request.topic());
-          return start(found.cluster(), found.topic(), request, audit);
-        });
+    return audit.call(() -> start(request, audit));
   }
 
   private ResolvedTopic resolve(Optional<String> cluster, String topic) {
-    return ServiceResult.errorOf(() -> TopicRules.validateName(topic))
-        .map(ServiceResult::<ResolvedTopic>rejected)
-        .orElseGet(() -> ServiceResult.of(() -> deployment.resolveTopic(cluster, topic)))
-        .orThrow();
+    TopicRules.validateName(topic);
+    return deployment.resolveTopic(cluster, topic);
   }
 
-  private static ErasureStatus start(
-      Cluster cluster, Topic topic, ErasureRequest request, AuditedOperation audit) {
+  private ErasureStatus start(ErasureRequest request, AuditedOperation audit) {
+    ResolvedTopic found = resolve(request.cluster(), request.topic());
+    Cluster cluster = found.cluster();
+    Topic topic = found.topic();
     audit.in(cluster.name());
     if (!cluster.awaitCurrentView()) {
       throw cluster.staleViewError().exception();
     }
-    if (request.hasPlainTextKey()
-        && ServiceResult.ofVoid(() -> TextKeys.validate(cluster.view(), topic, "keys"))
-            instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      throw error.exception();
+    if (request.hasPlainTextKey()) {
+      TextKeys.validate(cluster.view(), topic, "keys");
     }
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     if (!Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), deadlineNanos)) {
@@ -115,18 +108,16 @@ public final class Erasures {
     KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
     ErasureBound bound = LeaderRetry.call(cluster, () -> findBound(cluster, topic));
     StartErasure command = removeJobs(cluster, topic, keys, bound, request.isForced(), audit);
-    UUID id = submit(cluster, topic, command, audit);
-    return describe(cluster, topic, id.toString());
+    audit.with("id", command.id());
+    if (cluster.submit(command, TIMEOUT) instanceof MetadataResult.TopicUnknown) {
+      throw Topics.deletedConcurrently(topic);
+    }
+    return describe(cluster, topic, command.id().toString());
   }
 
   private static ErasureBound findBound(Cluster cluster, Topic topic) {
-    Map<Integer, PartSequence> parts = Outboxes.of(cluster).lastParts();
+    Map<Integer, PartSequence> lastParts = Outboxes.of(cluster).lastParts();
     List<EpochEndOffset> partitions = EndOffsets.withEpochs(cluster, topic);
-    return boundOf(partitions, parts);
-  }
-
-  private static ErasureBound boundOf(
-      List<EpochEndOffset> partitions, Map<Integer, PartSequence> lastParts) {
     SortedMap<Integer, End> outboxEnds = new TreeMap<>();
     lastParts.forEach(
         (group, last) ->
@@ -158,18 +149,7 @@ public final class Erasures {
     return command.apply(cancelled);
   }
 
-  private static UUID submit(
-      Cluster cluster, Topic topic, StartErasure command, AuditedOperation audit) {
-    audit.with("id", command.id());
-    MetadataResult result = cluster.submit(command, TIMEOUT);
-    if (result instanceof MetadataResult.TopicUnknown) {
-      throw new ServiceException(
-          ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted concurrently");
-    }
-    return command.id();
-  }
-
-  /** Returns one erasure of a topic, or {@code ERASURE_NOT_FOUND}. Blocks. */
+  /** Returns one erasure of a topic, or fails with {@code ERASURE_NOT_FOUND}. Blocks. */
   public ErasureStatus describe(Optional<String> cluster, String topic, String id) {
     ResolvedTopic found = resolve(cluster, topic);
     return describe(found.cluster(), found.topic(), id);
@@ -179,14 +159,13 @@ public final class Erasures {
     return erasuresOf(cluster, topic)
         .filter(erasure -> erasure.id().toString().equals(id))
         .findAny()
-        .map(erasure -> ServiceResult.ok(statusOf(cluster, erasure)))
-        .orElseGet(
+        .map(erasure -> statusOf(cluster, erasure))
+        .orElseThrow(
             () ->
-                ServiceResult.rejected(
+                new ServiceException(
                     ErrorCode.ERASURE_NOT_FOUND,
                     "topic %s has no erasure %s: it may have expired after its completion"
-                        .formatted(topic.name(), ServiceError.abbreviate(id))))
-        .orThrow();
+                        .formatted(topic.name(), ServiceError.abbreviate(id))));
   }
 
   /** Returns the erasures of all topics that have had this topic's name, newest first. Blocks. */

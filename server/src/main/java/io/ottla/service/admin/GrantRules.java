@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.joining;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
@@ -17,23 +18,22 @@ public final class GrantRules {
   private GrantRules() {}
 
   /**
-   * Returns the permissions, unless a grant names an unknown filter, or a queue in place of a
-   * topic. A grant may name a topic that does not exist yet.
+   * Fails if a grant names an unknown filter, or a queue in place of a topic. A grant may name a
+   * topic that does not exist yet.
    */
-  public static Permissions validate(
+  public static void validate(
       Permissions permissions, Set<String> filterNames, List<? extends ServingCluster> clusters) {
     for (String name : permissions.filterNames()) {
       if (!filterNames.contains(name)) {
-        return invalid("filter " + name + " is not in this server's filters setting");
+        throw invalid("filter " + name + " is not in this server's filters setting");
       }
     }
     for (Grant grant : permissions.grants()) {
       Optional<String> problem = namesQueue(grant, clusters);
       if (problem.isPresent()) {
-        return invalid(problem.get());
+        throw invalid(problem.get());
       }
     }
-    return permissions;
   }
 
   private static Optional<String> namesQueue(Grant grant, List<? extends ServingCluster> clusters) {
@@ -60,7 +60,7 @@ public final class GrantRules {
                             .collect(joining(" and "))));
   }
 
-  private static Permissions invalid(String detail) {
-    throw ServiceError.invalid("grants", detail).exception();
+  private static ServiceException invalid(String detail) {
+    return ServiceError.invalid("grants", detail).exception();
   }
 }

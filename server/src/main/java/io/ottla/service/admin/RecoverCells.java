@@ -73,8 +73,8 @@ public final class RecoverCells {
    * @param lost the ids of all unreachable nodes; may be empty for a dry run
    * @param shouldExecute true to block until the controller quorum has committed the recoveries,
    *     which then finish by themselves; false for a dry run
-   * @return the report, {@code RECOVERY_REJECTED} if nothing was changed, or {@code NOT_COMMITTED}
-   *     if the request must be repeated
+   * @throws ServiceException {@code RECOVERY_REJECTED} if nothing was changed, or {@code
+   *     NOT_COMMITTED} if the request must be repeated
    */
   public CellsReport recover(Set<Integer> lost, boolean shouldExecute) {
     if (!shouldExecute) {
@@ -88,10 +88,10 @@ public final class RecoverCells {
   private CellsReport run(Set<Integer> confirmed, boolean shouldExecute) {
     Nodes nodes = deployment.nodes().orElse(null);
     if (nodes == null) {
-      return rejected("a single server is recovered while it is stopped: see ottla recover --help");
+      throw rejected("a single server is recovered while it is stopped: see ottla recover --help");
     }
     if (shouldExecute && !nodes.quorum().awaitCurrentView()) {
-      return rejected(nodes.quorum().readBarrierFailure());
+      throw rejected(nodes.quorum().readBarrierFailure());
     }
     List<Integer> lost;
     Map<String, List<LostCell>> cells;
@@ -102,7 +102,7 @@ public final class RecoverCells {
       }
       cells = new LostCells(deployment, nodes).plan();
     } catch (CommandRejectedException e) {
-      return rejected(e.getMessage());
+      throw rejected(e.getMessage());
     }
     List<CellReport> reports = new ArrayList<>();
     cells.forEach((cluster, list) -> list.forEach(cell -> reports.add(describe(cluster, cell))));
@@ -117,7 +117,7 @@ public final class RecoverCells {
 
   private static CellsReport execute(Nodes nodes, List<RecoverCell> commands, CellsReport report) {
     if (commands.isEmpty()) {
-      return rejected(
+      throw rejected(
           report.cells().isEmpty()
               ? "every cell has a majority, so none needs a recovery"
               : report.cells().stream()
@@ -140,8 +140,8 @@ public final class RecoverCells {
     return report;
   }
 
-  private static CellsReport rejected(String reason) {
-    throw new ServiceException(ErrorCode.RECOVERY_REJECTED, reason);
+  private static ServiceException rejected(String reason) {
+    return new ServiceException(ErrorCode.RECOVERY_REJECTED, reason);
   }
 
   private CellReport describe(String cluster, LostCell cell) {

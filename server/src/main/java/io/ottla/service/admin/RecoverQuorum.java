@@ -42,8 +42,8 @@ public final class RecoverQuorum {
    * @param lost the ids of all unreachable nodes; may be empty for a dry run
    * @param shouldExecute true to block until the new quorum has committed an entry; false for a dry
    *     run
-   * @return the report, {@code RECOVERY_REJECTED} if nothing was changed, or {@code NOT_COMMITTED}
-   *     if the request must be repeated
+   * @throws ServiceException {@code RECOVERY_REJECTED} if nothing was changed, or {@code
+   *     NOT_COMMITTED} if the request must be repeated
    */
   public RecoveryReport recover(Set<Integer> lost, boolean shouldExecute) {
     if (!shouldExecute) {

@@ -9,7 +9,6 @@ import io.ottla.cluster.runtime.SplitMemoryCheck;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.time.Duration;
@@ -28,7 +27,7 @@ final class SplitCluster {
    * Starts the split unless the cluster already has the target number of brokers, and waits for the
    * cluster to become ready. Once started, the split completes even if this call times out.
    */
-  static Cluster split(
+  static void split(
       int targetBrokers, boolean allowsShorterIdWindow, Cluster cluster, Deployment deployment) {
     Optional<Nodes> nodes = deployment.nodes();
     ClusterIdentity identity =
@@ -45,15 +44,11 @@ final class SplitCluster {
           .exception();
     }
     if (targetBrokers > currentBrokers && nodes.isEmpty()) {
-      return notEnoughNodes(
+      throw notEnoughNodes(
           "brokers can be added only to a cluster that runs on at least three nodes");
     }
-    if (targetBrokers > currentBrokers
-        && !allowsShorterIdWindow
-        && ServiceResult.ofVoid(
-                () -> SplitMemoryCheck.check(deployment, cluster, targetBrokers / currentBrokers))
-            instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      throw error.exception();
+    if (targetBrokers > currentBrokers && !allowsShorterIdWindow) {
+      SplitMemoryCheck.check(deployment, cluster, targetBrokers / currentBrokers);
     }
     try {
       if (targetBrokers > currentBrokers) {
@@ -62,9 +57,11 @@ final class SplitCluster {
             .controllerClient()
             .split(identity.split(targetBrokers / currentBrokers, cluster.clock().wallMs()));
       }
-      return nodes.isEmpty() ? cluster : awaitReady(targetBrokers, cluster);
+      if (nodes.isPresent()) {
+        awaitReady(targetBrokers, cluster);
+      }
     } catch (CommandRejectedException e) {
-      return notEnoughNodes(e.getMessage());
+      throw notEnoughNodes(e.getMessage());
     } catch (IOException e) {
       throw new ServiceException(
           ErrorCode.NOT_COMMITTED, "the split may or may not have started: " + e.getMessage());
@@ -74,12 +71,11 @@ final class SplitCluster {
     }
   }
 
-  private static Cluster notEnoughNodes(String reason) {
-    throw ServiceError.of(ErrorCode.NOT_ENOUGH_NODES, reason).inField("num_brokers").exception();
+  private static ServiceException notEnoughNodes(String reason) {
+    return ServiceError.of(ErrorCode.NOT_ENOUGH_NODES, reason).inField("num_brokers").exception();
   }
 
-  private static Cluster awaitReady(int targetBrokers, Cluster cluster)
-      throws InterruptedException {
+  private static void awaitReady(int targetBrokers, Cluster cluster) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
     while (cluster.identity().dataGroupCount() < targetBrokers
         || !cluster.reasonsNotReady().isEmpty()) {
@@ -91,6 +87,5 @@ final class SplitCluster {
       }
       Thread.sleep(POLL_INTERVAL);
     }
-    return cluster;
   }
 }

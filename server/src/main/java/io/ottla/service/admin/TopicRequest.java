@@ -1,6 +1,6 @@
 package io.ottla.service.admin;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -20,9 +20,10 @@ public record TopicRequest(
   @FunctionalInterface
   public interface ConfigChange {
     /**
-     * Returns the new configuration, or an error.
+     * Returns the new configuration.
      *
      * @param current the topic's configuration, or its cluster's defaults if it is being created
+     * @throws ServiceException if a requested setting is invalid
      */
     TopicConfig apply(TopicConfig current);
   }
@@ -33,19 +34,17 @@ public record TopicRequest(
       String name,
       OptionalInt partitions,
       UnaryOperator<TopicConfig> change) {
-    return new TopicRequest(cluster, name, partitions, current -> change.apply(current));
+    return new TopicRequest(cluster, name, partitions, change::apply);
   }
 
   /** Returns a request that creates a topic with the cluster's defaults. */
   public static TopicRequest of(Optional<String> cluster, String name) {
-    return new TopicRequest(
-        cluster, name, OptionalInt.empty(), arg0 -> ServiceResult.ok(arg0).orThrow());
+    return new TopicRequest(cluster, name, OptionalInt.empty(), config -> config);
   }
 
   /** Returns a request that only increases the topic's partition count to the given total. */
   public static TopicRequest increasePartitions(
       Optional<String> cluster, String name, int partitions) {
-    return new TopicRequest(
-        cluster, name, OptionalInt.of(partitions), arg1 -> ServiceResult.ok(arg1).orThrow());
+    return new TopicRequest(cluster, name, OptionalInt.of(partitions), config -> config);
   }
 }

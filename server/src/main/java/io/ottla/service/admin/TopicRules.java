@@ -2,10 +2,10 @@ package io.ottla.service.admin;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
+import java.util.Optional;
 
 /**
  * Validates topic names and settings against the rules of the {@code metadata} package. Stateless.
@@ -13,7 +13,7 @@ import io.ottla.storage.record.Compression;
 final class TopicRules {
   private TopicRules() {}
 
-  /** Returns an error if the name is malformed or reserved for internal topics. */
+  /** Fails if the name is malformed or reserved for internal topics. */
   static void validateName(String name) {
     if (!Names.isTopicName(name)) {
       throw ServiceError.invalid(
@@ -30,7 +30,7 @@ final class TopicRules {
   }
 
   /**
-   * Returns an error if the number of partitions is out of range.
+   * Fails if the number of partitions is out of range.
    *
    * @param maxPartitions this server's limit, inclusive
    */
@@ -41,7 +41,7 @@ final class TopicRules {
     }
   }
 
-  /** Returns an error if a cluster's default retention time is out of range. */
+  /** Fails if a cluster's default retention time is out of range. */
   static void validateRetention(double hours) {
     if (!TopicConfig.isValidRetention(hours)) {
       throw ServiceError.invalid("retention_hours", "retention_hours " + TopicConfig.RETENTION_RULE)
@@ -49,17 +49,16 @@ final class TopicRules {
     }
   }
 
-  /** Returns an error if settings conflict with each other. */
+  /** Fails if settings conflict with each other. */
   static void validateConfig(TopicConfig config) {
-    ServiceResult.throwIfPresent(
-        config
-            .findViolation()
-            .map(
-                rule ->
-                    ServiceError.invalid(TopicSettings.FIELD, TopicSettings.FIELD + " " + rule)));
+    Optional<String> rule = config.findViolation();
+    if (rule.isPresent()) {
+      throw ServiceError.invalid(TopicSettings.FIELD, TopicSettings.FIELD + " " + rule.get())
+          .exception();
+    }
   }
 
-  /** Returns an error if a topic asks for tiered storage on a server that cannot provide it. */
+  /** Fails if a topic asks for tiered storage on a server that cannot provide it. */
   static void validateTiering(TopicConfig config, boolean hasBucket) {
     if (!hasBucket && config.enablesRemoteStorage()) {
       throw ServiceError.invalid(
@@ -69,7 +68,7 @@ final class TopicRules {
     }
   }
 
-  /** Returns an error if a topic declares more replicas than its cluster stores. */
+  /** Fails if a topic declares more replicas than its cluster stores. */
   static void validateReplicas(TopicConfig config, int actualReplicas) {
     if (config.declaredReplicas() > actualReplicas) {
       throw ServiceError.invalid(
@@ -80,7 +79,7 @@ final class TopicRules {
     }
   }
 
-  /** Returns an error if this server cannot load the library for the compression codec. */
+  /** Fails if this server cannot load the library for the compression codec. */
   static void validateCodec(Compression compression) {
     if (!compression.isAvailable()) {
       throw ServiceError.of(

@@ -4,7 +4,6 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -20,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -290,18 +288,15 @@ public final class QueueLosses {
   }
 
   /** Deletes the cluster by calling {@code deletion}, and logs the jobs that its queues had. */
-  public void logClusterDeletion(Supplier<Done> deletion) {
+  public void logClusterDeletion(Runnable deletion) {
     List<Queue> queues = List.copyOf(cluster.view().queues());
     Map<Long, Long> bySource = countBySource();
-    ServiceResult<Done> result = ServiceResult.of(() -> deletion.get());
-    if (result instanceof ServiceResult.Ok<Done>) {
-      for (Queue queue : queues) {
-        long jobs =
-            queue.sources().stream().mapToLong(each -> bySource.getOrDefault(each.id(), 0L)).sum();
-        logDiscarded(cluster, queue, "cluster_deleted", jobs);
-      }
+    deletion.run();
+    for (Queue queue : queues) {
+      long jobs =
+          queue.sources().stream().mapToLong(each -> bySource.getOrDefault(each.id(), 0L)).sum();
+      logDiscarded(cluster, queue, "cluster_deleted", jobs);
     }
-    result.orThrow();
   }
 
   /** Logs that a request has given up jobs, unless their count is 0. */

@@ -115,7 +115,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
       return TopicSettings.set(before, name, value);
     }
     if (setting.type() != SettingType.LIST) {
-      return TopicSettings.invalid(
+      throw TopicSettings.invalid(
           name, "is not a list, so it does not support APPEND or SUBTRACT");
     }
     Set<String> values = new LinkedHashSet<>(TopicSetting.splitList(before.text(setting)));

@@ -52,10 +52,6 @@ public final class CheckCluster {
    */
   public ClusterCheck check(CheckRequest request) {
     Cluster cluster = deployment.resolveCluster(Optional.of(request.cluster()));
-    return check(cluster, request);
-  }
-
-  private ClusterCheck check(Cluster cluster, CheckRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeLimit().toNanos();
     if (cluster.view().topics().isEmpty()) {
       // Every cluster has internal topics, so the metadata is not available yet.
@@ -82,17 +78,20 @@ public final class CheckCluster {
           continue;
         }
         if (!results.isEmpty() && System.nanoTime() - deadlineNanos >= 0) {
-          return toResult(
-              cluster, groups, results, Optional.of(new CheckCursor(topic.name(), partition, 0)));
+          return new ClusterCheck(
+              cluster.name(),
+              groups,
+              results,
+              Optional.of(new CheckCursor(topic.name(), partition, 0)));
         }
         Optional<CheckCursor> nextCursor =
             comparePartition(cluster, topic, partition, request.cursor(), deadlineNanos, results);
         if (nextCursor.isPresent()) {
-          return toResult(cluster, groups, results, nextCursor);
+          return new ClusterCheck(cluster.name(), groups, results, nextCursor);
         }
       }
     }
-    return toResult(cluster, groups, results, Optional.empty());
+    return new ClusterCheck(cluster.name(), groups, results, Optional.empty());
   }
 
   private GroupCheck compareState(Cluster cluster, ClusterDataGroup group) {
@@ -102,14 +101,6 @@ public final class CheckCluster {
     } finally {
       stateComparisons.release();
     }
-  }
-
-  private static ClusterCheck toResult(
-      Cluster cluster,
-      List<GroupCheck> groups,
-      List<PartitionCheck> results,
-      Optional<CheckCursor> nextCursor) {
-    return new ClusterCheck(cluster.name(), groups, results, nextCursor);
   }
 
   private static List<Topic> selectTopics(Cluster cluster, Optional<String> name) {
