@@ -5,8 +5,7 @@ import io.ottla.kafka.handler.topic.Administration;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.state.metadata.Topic;
 import java.util.HashSet;
@@ -52,25 +51,21 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
       long deadlineNanos = Administration.deadlineNanos(call.body().timeoutMs());
       for (ReassignableTopic topic : call.body().topics()) {
         call.budget().step();
-        ServiceResult<ApiError> result =
-            System.nanoTime() - deadlineNanos > 0
-                ? ServiceResult.of(() -> Administration.timedOut())
-                : ServiceResult.of(() -> Administration.authorize(call, topic.name()))
-                    .then(_ -> ServiceResult.of(() -> reassign(call, topic)));
-        response.responses().add(toResponse(topic, result));
+        ApiError outcome;
+        try {
+          Administration.checkDeadline(deadlineNanos);
+          Administration.authorize(call, topic.name());
+          outcome = reassign(call, topic);
+        } catch (ServiceException e) {
+          outcome = Administration.errorOf(e);
+        }
+        response.responses().add(toResponse(topic, outcome));
       }
     }
     return new Response.Ready(new AlterPartitionReassignmentsResponse(response));
   }
 
-  private static ReassignableTopicResponse toResponse(
-      ReassignableTopic topic, ServiceResult<ApiError> result) {
-    ApiError outcome =
-        switch (result) {
-          case ServiceResult.Ok<ApiError>(ApiError value) -> value;
-          case ServiceResult.Rejected<ApiError>(ServiceError error) ->
-              new ApiError(Administration.errorOf(error), error.detail());
-        };
+  private static ReassignableTopicResponse toResponse(ReassignableTopic topic, ApiError outcome) {
     var response = new ReassignableTopicResponse().setName(topic.name());
     for (ReassignablePartition partition : topic.partitions()) {
       // Report the reason once, so that a small request cannot produce a huge response.
@@ -123,7 +118,7 @@ final class AlterPartitionReassignments implements Handler<AlterPartitionReassig
           "the request does not allow changing the replication factor");
     }
     var change =
-        TopicRequest.of(
+        new TopicRequest(
             Optional.of(cluster.name()),
             topic.name(),
             OptionalInt.empty(),

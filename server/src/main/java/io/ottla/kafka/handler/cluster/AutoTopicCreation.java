@@ -1,14 +1,11 @@
 package io.ottla.kafka.handler.cluster;
 
-import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.kafka.handler.topic.Administration;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
-import io.ottla.security.authorization.Action;
-import io.ottla.service.admin.TopicDescription;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.TopicRequest;
 import java.util.Optional;
 import java.util.Set;
@@ -46,9 +43,7 @@ public final class AutoTopicCreation {
 
   /** Returns whether automatic creation is enabled and the principal may create the topic. */
   boolean wouldCreate(Call<?> call, String topic) {
-    return enabled
-        && new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE)
-            .allowsTopic(call.broker().cluster().name(), topic);
+    return enabled && Administration.isAuthorized(call, topic);
   }
 
   /**
@@ -77,19 +72,20 @@ public final class AutoTopicCreation {
       return Errors.TOPIC_AUTHORIZATION_FAILED;
     }
     String cluster = call.broker().cluster().name();
-    var request = TopicRequest.of(Optional.of(cluster), topic);
-    return switch (ServiceResult.of(() -> call.services().topics().create(request))) {
-      case ServiceResult.Ok<TopicDescription> _ -> {
-        LOG.info(
-            "created topic on first use (kafka.auto_create_topics): cluster={} topic={}",
-            cluster,
-            topic);
-
-        yield Errors.NONE;
+    try {
+      call.services().topics().create(TopicRequest.of(Optional.of(cluster), topic));
+    } catch (ServiceException e) {
+      if (e.code() == ErrorCode.TOPIC_EXISTS) {
+        return Errors.NONE; // created concurrently by another client
       }
-      case ServiceResult.Rejected<TopicDescription>(ServiceError error) ->
-          errorOf(call, topic, error);
-    };
+      logMissingTopic(call, topic, e.error().detail());
+      return e.code().retriable() ? Errors.LEADER_NOT_AVAILABLE : ErrorCodes.of(e.code());
+    }
+    LOG.info(
+        "created topic on first use (kafka.auto_create_topics): cluster={} topic={}",
+        cluster,
+        topic);
+    return Errors.NONE;
   }
 
   private static boolean wasRecentlyRejected(ServingCluster cluster, String topic) {
@@ -98,14 +94,6 @@ public final class AutoTopicCreation {
         .rejectedTopic(topic)
         .filter(rejected -> rejected.blocksAutoCreation(cluster.clock().millis()))
         .isPresent();
-  }
-
-  private Errors errorOf(Call<?> call, String topic, ServiceError error) {
-    if (error.code() == ErrorCode.TOPIC_EXISTS) {
-      return Errors.NONE; // created concurrently by another client
-    }
-    logMissingTopic(call, topic, error.detail());
-    return error.code().retriable() ? Errors.LEADER_NOT_AVAILABLE : ErrorCodes.of(error.code());
   }
 
   private void logMissingTopic(Call<?> call, String topic, String reason) {

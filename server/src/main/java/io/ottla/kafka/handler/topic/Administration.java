@@ -7,7 +7,6 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.admin.ClusterDescription;
@@ -23,6 +22,7 @@ import java.util.stream.Gatherers;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
+import org.apache.kafka.common.requests.ApiError;
 
 /** Authorization, timeouts and error mapping shared by the admin API handlers. Stateless. */
 public final class Administration {
@@ -60,26 +60,26 @@ public final class Administration {
   }
 
   /** Like {@link #authorize}, but also rejects the request if the controller is on another node. */
-  static String authorizeOnController(Call<?> call, String topic) {
+  static void authorizeOnController(Call<?> call, String topic) {
     if (call.broker().isControllerRemote()) {
       throw new ServiceException(
           ErrorCode.COORDINATOR_CHANGED, "the controller is on another node");
     }
-    return authorize(call, topic);
+    authorize(call, topic);
   }
 
-  /**
-   * Returns the topic name if the principal may create, alter and delete the topic, or else an
-   * error.
-   */
-  public static String authorize(Call<?> call, String topic) {
-    AuthorizationContext authorization =
-        new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE);
-    return ServiceResult.errorOf(
-            () -> authorization.checkTopic(call.broker().cluster().name(), topic, Optional.empty()))
-        .<ServiceResult<String>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(topic))
-        .orThrow();
+  /** Fails unless the principal may create, alter and delete the topic. */
+  public static void authorize(Call<?> call, String topic) {
+    authorization(call).checkTopic(call.broker().cluster().name(), topic, Optional.empty());
+  }
+
+  /** Returns whether {@link #authorize} succeeds. */
+  public static boolean isAuthorized(Call<?> call, String topic) {
+    return authorization(call).allowsTopic(call.broker().cluster().name(), topic);
+  }
+
+  private static AuthorizationContext authorization(Call<?> call) {
+    return new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE);
   }
 
   /** Returns the name of the listener's cluster, as the optional argument that services expect. */
@@ -87,18 +87,15 @@ public final class Administration {
     return Optional.of(call.broker().cluster().name());
   }
 
-  /** Describes the listener's cluster, or returns an error if the principal has no access to it. */
+  /** Describes the listener's cluster. Fails if the principal has no access to it. */
   static ClusterDescription describeCluster(Call<?> call) {
     UUID id = call.broker().cluster().publicId();
     return call.services().describeClusters(call.permissions()).describeAll().stream()
         .filter(cluster -> cluster.clusterId().equals(id))
         .findAny()
-        .map(ServiceResult::ok)
-        .orElseGet(
+        .orElseThrow(
             () ->
-                ServiceResult.rejected(
-                    ErrorCode.FORBIDDEN, "not authorized to access this cluster"))
-        .orThrow();
+                new ServiceException(ErrorCode.FORBIDDEN, "not authorized to access this cluster"));
   }
 
   /**
@@ -109,28 +106,40 @@ public final class Administration {
         + TimeUnit.MILLISECONDS.toNanos(Math.clamp(timeoutMs, MIN_TIMEOUT_MS, MAX_TIMEOUT_MS));
   }
 
-  /** Returns the error for a change that was not attempted because the deadline had passed. */
-  public static <T> T timedOut() {
-    throw new ServiceException(
-        ErrorCode.NOT_READY, "the request timed out before this change was started");
+  /** Rejects a change that has not started by the deadline. */
+  public static void checkDeadline(long deadlineNanos) {
+    if (System.nanoTime() - deadlineNanos > 0) {
+      throw new ServiceException(
+          ErrorCode.NOT_READY, "the request timed out before this change was started");
+    }
   }
 
-  /** Returns the error for an item that appears more than once in a request. */
-  static <T> T duplicateEntry() {
-    throw new ServiceException(ErrorCode.INVALID_REQUEST, "duplicate entry in the request");
+  /** Returns the rejection for an item that appears more than once in a request. */
+  static ServiceException duplicateEntry() {
+    return new ServiceException(ErrorCode.INVALID_REQUEST, "duplicate entry in the request");
   }
 
   /**
-   * Returns the Kafka error for a rejected metadata change. Any broker on the controller's node can
-   * apply such a change.
+   * Translates the rejection of a request about a topic. Any broker on the controller's node can
+   * apply a metadata change.
    */
-  public static Errors errorOf(ServiceError error) {
-    return switch (error.code()) {
-      case INVALID_REQUEST -> errorOfField(error);
-      case NO_LEADER -> Errors.REQUEST_TIMED_OUT;
-      case COORDINATOR_CHANGED -> Errors.NOT_CONTROLLER;
-      default -> ErrorCodes.of(error.code());
-    };
+  public static ApiError errorOf(ServiceException rejection) {
+    return errorOf(rejection, Errors.TOPIC_AUTHORIZATION_FAILED);
+  }
+
+  /**
+   * Like {@link #errorOf(ServiceException)}, for a resource type with its own authorization error.
+   */
+  static ApiError errorOf(ServiceException rejection, Errors authorizationError) {
+    Errors error =
+        switch (rejection.code()) {
+          case FORBIDDEN -> authorizationError;
+          case INVALID_REQUEST -> errorOfField(rejection.error());
+          case NO_LEADER -> Errors.REQUEST_TIMED_OUT;
+          case COORDINATOR_CHANGED -> Errors.NOT_CONTROLLER;
+          default -> ErrorCodes.of(rejection.code());
+        };
+    return new ApiError(error, rejection.error().detail());
   }
 
   private static Errors errorOfField(ServiceError error) {

@@ -1,10 +1,8 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.kafka.handler.topic.SettingChanges.ResourceOutcome;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicSettings;
 import io.ottla.state.metadata.TopicConfig;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
@@ -13,6 +11,7 @@ import org.apache.kafka.common.message.AlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.requests.AlterConfigsResponse;
+import org.apache.kafka.common.requests.ApiError;
 
 /**
  * Handles AlterConfigs, with which older clients replace a topic's entire config. Omitted configs
@@ -31,7 +30,7 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
     var response = new AlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
       call.budget().step();
-      ResourceOutcome outcome =
+      ApiError outcome =
           SettingChanges.alter(
               call,
               resource.resourceType(),
@@ -51,16 +50,12 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
   }
 
   private static TopicConfig replaceConfig(AlterConfigsResource resource, TopicConfig current) {
-    ServiceResult<TopicConfig> config = ServiceResult.ok(current.withoutOverrides());
+    TopicConfig config = current.withoutOverrides();
     for (AlterableConfig setting : resource.configs()) {
       if (setting.value() != null) {
-        config =
-            config.then(
-                before ->
-                    ServiceResult.of(
-                        () -> TopicSettings.set(before, setting.name(), setting.value())));
+        config = TopicSettings.set(config, setting.name(), setting.value());
       }
     }
-    return config.orThrow();
+    return config;
   }
 }

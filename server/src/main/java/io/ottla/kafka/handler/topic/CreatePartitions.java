@@ -3,9 +3,7 @@ package io.ottla.kafka.handler.topic;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.state.metadata.Topic;
@@ -14,6 +12,7 @@ import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartiti
 import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreatePartitionsResponseData.CreatePartitionsTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.CreatePartitionsResponse;
 
 /**
@@ -53,25 +52,22 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
           .setErrorCode(Errors.INVALID_REPLICA_ASSIGNMENT.code())
           .setErrorMessage("the number of assignments must match the number of new partitions");
     }
-    ServiceResult<Done> outcome =
-        System.nanoTime() - deadlineNanos > 0
-            ? ServiceResult.of(() -> Administration.timedOut())
-            : ServiceResult.of(() -> Administration.authorizeOnController(call, topic.name()))
-                .then(name -> ServiceResult.ofVoid(() -> alter(call, topic)));
-    return outcome instanceof ServiceResult.Rejected<Done>(ServiceError error)
-        ? result.setErrorCode(Administration.errorOf(error).code()).setErrorMessage(error.detail())
-        : result;
-  }
-
-  private static void alter(Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic) {
     Topics topics = call.services().topics();
     var request =
         TopicRequest.increasePartitions(
             Administration.clusterName(call), topic.name(), topic.count());
-    if (call.body().validateOnly()) {
-      topics.planner().validateAlter(request);
-    } else {
-      topics.alter(request);
+    try {
+      Administration.checkDeadline(deadlineNanos);
+      Administration.authorizeOnController(call, topic.name());
+      if (call.body().validateOnly()) {
+        topics.planner().validateAlter(request);
+      } else {
+        topics.alter(request);
+      }
+      return result;
+    } catch (ServiceException e) {
+      ApiError error = Administration.errorOf(e);
+      return result.setErrorCode(error.error().code()).setErrorMessage(error.message());
     }
   }
 }

@@ -4,12 +4,9 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.TrimTopic;
-import io.ottla.service.admin.TrimTopic.TrimmedPartition;
 import io.ottla.state.metadata.Topic;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -58,19 +55,26 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
     if (error != Errors.NONE) {
       return result.setLowWatermark(INVALID_LOW_WATERMARK).setErrorCode(error.code());
     }
-    ServiceResult<List<TrimmedPartition>> trimResult =
-        System.nanoTime() - deadlineNanos > 0
-            ? ServiceResult.of(() -> Administration.timedOut())
-            : ServiceResult.of(() -> Administration.authorize(call, topicName))
-                .then(_ -> ServiceResult.of(() -> trim(call, topicName, partition)));
-    return switch (trimResult) {
-      case ServiceResult.Ok<List<TrimmedPartition>>(List<TrimmedPartition> partitions) ->
-          result.setLowWatermark(partitions.getFirst().startOffset());
-      case ServiceResult.Rejected<List<TrimmedPartition>>(ServiceError failure) ->
-          result
-              .setLowWatermark(INVALID_LOW_WATERMARK)
-              .setErrorCode(ErrorCodes.of(failure.code()).code());
-    };
+    var request =
+        new TrimTopic.TrimRequest(
+            Administration.clusterName(call),
+            topicName,
+            OptionalInt.of(partition.partitionIndex()),
+            partition.offset() == HIGH_WATERMARK
+                ? OptionalLong.empty()
+                : OptionalLong.of(partition.offset()),
+            /* isForced= */ false);
+    try {
+      Administration.checkDeadline(deadlineNanos);
+      Administration.authorize(call, topicName);
+      return result.setLowWatermark(
+          call.services().trimTopic().trim(request).getFirst().startOffset());
+    } catch (ServiceException e) {
+      // This request goes to the partition's leader, so the controller's errors do not apply.
+      return result
+          .setLowWatermark(INVALID_LOW_WATERMARK)
+          .setErrorCode(ErrorCodes.of(e.code()).code());
+    }
   }
 
   /**
@@ -87,20 +91,5 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
       }
     }
     return partition.offset() < HIGH_WATERMARK ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
-  }
-
-  private static List<TrimmedPartition> trim(
-      Call<DeleteRecordsRequestData> call, String topicName, DeleteRecordsPartition partition) {
-    return call.services()
-        .trimTopic()
-        .trim(
-            new TrimTopic.TrimRequest(
-                Administration.clusterName(call),
-                topicName,
-                OptionalInt.of(partition.partitionIndex()),
-                partition.offset() == HIGH_WATERMARK
-                    ? OptionalLong.empty()
-                    : OptionalLong.of(partition.offset()),
-                /* isForced= */ false));
   }
 }

@@ -3,9 +3,7 @@ package io.ottla.kafka.handler.topic;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Topic;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +13,7 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DeleteTopicsResponse;
 
 /** Handles DeleteTopics, which deletes topics and their records. Stateless. */
@@ -50,36 +49,24 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
           .setErrorCode(Errors.INVALID_REQUEST.code())
           .setErrorMessage("specify exactly one of topic name and topic id");
     }
-    if (System.nanoTime() - deadlineNanos > 0) {
-      return withOutcome(result, ServiceResult.of(() -> Administration.<Done>timedOut()));
-    }
-    if (isById) {
-      Optional<Topic> existing =
-          call.broker().cluster().view().topic(Administration.toJavaUuid(topic.topicId()));
-      if (existing.isEmpty()) {
-        return result
-            .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())
-            .setErrorMessage("unknown topic id");
+    try {
+      Administration.checkDeadline(deadlineNanos);
+      if (isById) {
+        Optional<Topic> existing =
+            call.broker().cluster().view().topic(Administration.toJavaUuid(topic.topicId()));
+        if (existing.isEmpty()) {
+          return result
+              .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())
+              .setErrorMessage("unknown topic id");
+        }
+        result.setName(existing.get().name());
       }
-      result.setName(existing.get().name());
+      Administration.authorizeOnController(call, result.name());
+      call.services().topics().delete(Administration.clusterName(call), result.name());
+      return result;
+    } catch (ServiceException e) {
+      ApiError error = Administration.errorOf(e);
+      return result.setErrorCode(error.error().code()).setErrorMessage(error.message());
     }
-    return withOutcome(
-        result,
-        ServiceResult.of(() -> Administration.authorizeOnController(call, result.name()))
-            .then(
-                name ->
-                    ServiceResult.ofVoid(
-                        () ->
-                            call.services()
-                                .topics()
-                                .delete(Administration.clusterName(call), name))));
-  }
-
-  /** Copies the outcome's error, if any, into the result. */
-  private static DeletableTopicResult withOutcome(
-      DeletableTopicResult result, ServiceResult<Done> outcome) {
-    return outcome instanceof ServiceResult.Rejected<Done>(ServiceError error)
-        ? result.setErrorCode(Administration.errorOf(error).code()).setErrorMessage(error.detail())
-        : result;
   }
 }

@@ -4,9 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.state.metadata.SettingType;
@@ -21,6 +19,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.jspecify.annotations.Nullable;
 
@@ -56,28 +55,19 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
               .setResourceType(resource.resourceType())
               .setResourceName(resource.resourceName())
               .setErrorMessage(null);
-      response
-          .results()
-          .add(
-              switch (ServiceResult.of(() -> describe(call, resource))) {
-                case ServiceResult.Ok<List<DescribeConfigsResourceResult>>(
-                        List<DescribeConfigsResourceResult> settings) ->
-                    result.setConfigs(filterByName(settings, resource.configurationKeys()));
-                case ServiceResult.Rejected<List<DescribeConfigsResourceResult>>(
-                        ServiceError error) ->
-                    result
-                        .setErrorCode(errorOf(resource, error).code())
-                        .setErrorMessage(error.detail());
-              });
+      try {
+        result.setConfigs(filterByName(describe(call, resource), resource.configurationKeys()));
+      } catch (ServiceException e) {
+        ApiError error =
+            resource.resourceType() == TOPIC
+                ? Administration.errorOf(e)
+                : Administration.errorOf(e, Errors.CLUSTER_AUTHORIZATION_FAILED);
+        result.setErrorCode(error.error().code()).setErrorMessage(error.message());
+      }
+      response.results().add(result);
       call.budget().reserve((long) CONFIG_BYTES * result.configs().size());
     }
     return new Response.Ready(new DescribeConfigsResponse(response));
-  }
-
-  private static Errors errorOf(DescribeConfigsResource resource, ServiceError error) {
-    return error.code() == ErrorCode.FORBIDDEN && resource.resourceType() != TOPIC
-        ? Errors.CLUSTER_AUTHORIZATION_FAILED
-        : Administration.errorOf(error);
   }
 
   /** Returns the configs with the given names, or all configs if the list is null or empty. */
@@ -111,13 +101,8 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
         call.services()
             .describeTopics(call.permissions())
             .describe(Administration.clusterName(call), name);
-    return describeSettings(call, topic.config());
-  }
-
-  private static List<DescribeConfigsResourceResult> describeSettings(
-      Call<DescribeConfigsRequestData> call, TopicConfig config) {
-    ClusterDescription cluster = Administration.describeCluster(call);
-    List<SettingValue> values = SettingValue.of(config, cluster);
+    List<SettingValue> values =
+        SettingValue.of(topic.config(), Administration.describeCluster(call));
     return values.stream().map(value -> topicConfigEntry(call.body(), value)).toList();
   }
 

@@ -3,8 +3,7 @@ package io.ottla.kafka.handler.topic;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.TopicDescription;
@@ -34,30 +33,23 @@ import org.jspecify.annotations.Nullable;
 final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
   @Override
   public Response handle(Call<DescribeLogDirsRequestData> call) {
-    ServiceResult<DescribeLogDirsResult> result =
-        ServiceResult.of(() -> Administration.describeCluster(call))
-            .then(cluster -> ServiceResult.of(() -> describe(call, cluster)));
-    return new Response.Ready(
-        new DescribeLogDirsResponse(
-            switch (result) {
-              case ServiceResult.Ok<DescribeLogDirsResult>(DescribeLogDirsResult directory) ->
-                  new DescribeLogDirsResponseData().setResults(List.of(directory));
-              case ServiceResult.Rejected<DescribeLogDirsResult>(ServiceError error) ->
-                  new DescribeLogDirsResponseData()
-                      .setErrorCode(Administration.errorOf(error).code());
-            }));
+    var response = new DescribeLogDirsResponseData();
+    try {
+      ClusterDescription cluster = Administration.describeCluster(call);
+      List<TopicDescription> topics =
+          call.services()
+              .describeTopics(call.permissions())
+              .describeAll(Administration.clusterName(call));
+      response
+          .results()
+          .add(describeDirectory(call, cluster.brokers()).setTopics(hostedTopics(call, topics)));
+    } catch (ServiceException e) {
+      response.setErrorCode(Administration.errorOf(e).error().code());
+    }
+    return new Response.Ready(new DescribeLogDirsResponse(response));
   }
 
-  private static DescribeLogDirsResult describe(
-      Call<DescribeLogDirsRequestData> call, ClusterDescription cluster) {
-    List<TopicDescription> topics =
-        call.services()
-            .describeTopics(call.permissions())
-            .describeAll(Administration.clusterName(call));
-    return describeResolver(call, cluster.brokers()).setTopics(hostedTopics(call, topics));
-  }
-
-  private static DescribeLogDirsResult describeResolver(
+  private static DescribeLogDirsResult describeDirectory(
       Call<?> call, List<BrokerDescription> brokers) {
     BrokerDescription broker = brokers.get(call.broker().brokerId() - 1);
     var directory = new DescribeLogDirsResult().setLogDir(broker.directory());

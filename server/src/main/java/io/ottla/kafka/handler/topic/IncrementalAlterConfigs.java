@@ -1,13 +1,10 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.kafka.handler.topic.SettingChanges.ResourceOutcome;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TopicSettings;
 import io.ottla.state.metadata.SettingType;
 import io.ottla.state.metadata.TopicConfig;
@@ -21,6 +18,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.Altera
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
 /**
@@ -45,7 +43,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
     var response = new IncrementalAlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
       call.budget().step();
-      ResourceOutcome outcome =
+      ApiError outcome =
           resource.resourceType() == ShareGroupConfigs.GROUP
               ? alterGroup(call, resource)
               : SettingChanges.alter(
@@ -66,45 +64,36 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
     return new Response.Ready(new IncrementalAlterConfigsResponse(response));
   }
 
-  private static ResourceOutcome alterGroup(
+  private static ApiError alterGroup(
       Call<IncrementalAlterConfigsRequestData> call, AlterConfigsResource resource) {
-    ServiceResult<?> result =
-        ServiceResult.ofVoid(
-            () -> ShareGroupConfigs.alter(call, resource, call.body().validateOnly()));
-    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
-            && error.code() == ErrorCode.FORBIDDEN
-        ? new ResourceOutcome(Errors.GROUP_AUTHORIZATION_FAILED, error.detail())
-        : SettingChanges.toOutcome(result);
+    try {
+      ShareGroupConfigs.alter(call, resource, call.body().validateOnly());
+      return ApiError.NONE;
+    } catch (ServiceException e) {
+      return Administration.errorOf(e, Errors.GROUP_AUTHORIZATION_FAILED);
+    }
   }
 
   private static TopicConfig applyChanges(AlterConfigsResource resource, TopicConfig current) {
-    ServiceResult<TopicConfig> config = ServiceResult.ok(current);
     Set<String> names = new HashSet<>();
-    for (AlterableConfig change : resource.configs()) {
-      if (!names.add(change.name())) {
-        return Administration.duplicateEntry();
-      }
-      if (change.configOperation() == DELETE
-          && ServiceResult.of(() -> TopicSettings.find(change.name()))
-              instanceof ServiceResult.Rejected) {
-        continue; // unknown config; MirrorMaker deletes all configs not set on its source
-      }
-      config = config.then(before -> ServiceResult.of(() -> applySetting(change, before)));
+    if (!resource.configs().stream().allMatch(change -> names.add(change.name()))) {
+      throw Administration.duplicateEntry();
     }
-    return config.orThrow();
+    TopicConfig config = current;
+    for (AlterableConfig change : resource.configs()) {
+      config = applyChange(change, config);
+    }
+    return config;
   }
 
-  private static TopicConfig applySetting(AlterableConfig setting, TopicConfig before) {
-    TopicSetting definition = TopicSettings.find(setting.name());
-    return applyChange(definition, setting, before);
-  }
-
-  private static TopicConfig applyChange(
-      TopicSetting setting, AlterableConfig change, TopicConfig before) {
+  private static TopicConfig applyChange(AlterableConfig change, TopicConfig before) {
     byte operation = change.configOperation();
     if (operation == DELETE) {
-      return before.without(setting);
+      // An unknown config is ignored, because MirrorMaker deletes all configs not set on its
+      // source.
+      return TopicSetting.named(change.name()).map(before::without).orElse(before);
     }
+    TopicSetting setting = TopicSettings.find(change.name());
     String name = setting.kafkaName();
     String value = change.value();
     if (value == null || operation < SET || operation > SUBTRACT) {
@@ -115,8 +104,7 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
       return TopicSettings.set(before, name, value);
     }
     if (setting.type() != SettingType.LIST) {
-      throw TopicSettings.invalid(
-          name, "is not a list, so it does not support APPEND or SUBTRACT");
+      throw TopicSettings.invalid(name, "is not a list, so it does not support APPEND or SUBTRACT");
     }
     Set<String> values = new LinkedHashSet<>(TopicSetting.splitList(before.text(setting)));
     if (operation == APPEND) {

@@ -3,10 +3,9 @@ package io.ottla.kafka.handler.topic;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.Queues;
-import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.queue.RetryPolicy;
@@ -55,19 +54,21 @@ final class ShareGroupConfigs {
 
   /** Returns the configs of a queue, or an empty list for any other group. */
   static List<DescribeConfigsResourceResult> describe(Call<?> call, String name) {
-    List<DescribeConfigsResourceResult> results = new ArrayList<>();
     Queues queues = call.services().queues(call.permissions(), Action.DESCRIBE);
-    if (ServiceResult.of(() -> queues.find(call.broker().cluster(), name))
-        instanceof ServiceResult.Ok<ServedQueue>(var queue)) {
-      for (var config : toConfigs(queue.queue().settings()).entrySet()) {
-        var result =
-            new DescribeConfigsResourceResult()
-                .setName(config.getKey())
-                .setValue(config.getValue());
-        boolean isDefault = toConfigs(DEFAULTS).entrySet().contains(config);
-        results.add(
-            result.setConfigSource(isDefault ? SettingValue.DEFAULT_CONFIG : DYNAMIC_GROUP_CONFIG));
-      }
+    QueueSettings settings;
+    try {
+      settings = queues.find(call.broker().cluster(), name).queue().settings();
+    } catch (ServiceException _) {
+      return List.of();
+    }
+    List<DescribeConfigsResourceResult> results = new ArrayList<>();
+    for (var config : toConfigs(settings).entrySet()) {
+      boolean isDefault = toConfigs(DEFAULTS).entrySet().contains(config);
+      results.add(
+          new DescribeConfigsResourceResult()
+              .setName(config.getKey())
+              .setValue(config.getValue())
+              .setConfigSource(isDefault ? SettingValue.DEFAULT_CONFIG : DYNAMIC_GROUP_CONFIG));
     }
     return results;
   }

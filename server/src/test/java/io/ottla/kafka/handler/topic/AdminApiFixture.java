@@ -12,7 +12,6 @@ import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.kafka.wire.TestRequestBudgets;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
@@ -117,12 +116,12 @@ final class AdminApiFixture implements AutoCloseable {
                         List.of(),
                         1))
             .toList();
-    unwrap(
-        services
-            .produceEvents(Permissions.ALL)
-            .produce(
-                new ProduceRequest(
-                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
+    services
+        .produceEvents(Permissions.ALL)
+        .produce(
+            new ProduceRequest(
+                Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty()))
+        .orThrow();
   }
 
   /**
@@ -223,14 +222,6 @@ final class AdminApiFixture implements AutoCloseable {
     message.write(new ByteBufferAccessor(bytes), cache, (short) version);
     target.read(new ByteBufferAccessor(bytes.flip()), (short) version);
     return target;
-  }
-
-  private static <T> T unwrap(ServiceResult<T> result) {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> failure ->
-          throw new AssertionError("request failed: " + failure);
-    };
   }
 
   @Override
