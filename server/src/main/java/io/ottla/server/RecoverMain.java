@@ -2,8 +2,7 @@ package io.ottla.server;
 
 import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
@@ -133,14 +132,9 @@ public final class RecoverMain implements Callable<Integer> {
         recovery.report().forEach(System.out::println);
         return 0;
       }
-      return switch (ServiceResult.of(() -> runRecovery(recovery, mode))) {
-        case ServiceResult.Ok<List<String>>(List<String> lines) -> {
-          lines.forEach(System.out::println);
-          yield 0;
-        }
-        case ServiceResult.Rejected<List<String>>(ServiceError error) -> fail(error.detail());
-      };
-    } catch (IOException e) {
+      runRecovery(recovery, mode).forEach(System.out::println);
+      return 0;
+    } catch (IOException | ServiceException e) {
       return fail(e.getMessage());
     }
   }

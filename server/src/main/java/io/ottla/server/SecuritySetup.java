@@ -6,7 +6,6 @@ import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.rpc.PeerFiles;
 import io.ottla.replication.rpc.PeerTls;
 import io.ottla.security.audit.AuditLog;
@@ -128,13 +127,7 @@ final class SecuritySetup implements AutoCloseable {
     configuration
         .find(Settings.FILTERS)
         .orElse(Map.of())
-        .forEach(
-            (name, text) ->
-                filters.put(
-                    name,
-                    ServiceResult.of(() -> Filter.compileForGrant(text))
-                        .toOptional()
-                        .orElseThrow()));
+        .forEach((name, text) -> filters.put(name, Filter.compileForGrant(text)));
     return filters;
   }
 

@@ -3,7 +3,7 @@ package io.ottla.content.filter;
 import dev.cel.runtime.CelEvaluationException;
 import dev.cel.runtime.CelRuntime;
 import dev.cel.runtime.CelVariableResolver;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -68,8 +68,8 @@ public final class Filter implements EventPredicate {
    * Compiles a client's filter. This takes about a millisecond unless the filter is cached. A long
    * filter takes longer, and may wait for other long ones.
    *
-   * @return {@code INVALID_FILTER}, with the line and column, if the text is malformed or outside
-   *     the subset
+   * @throws ServiceException {@code INVALID_FILTER}, with the line and column, if the text is
+   *     malformed or outside the subset
    */
   public static Filter compile(String text) {
     return FilterCompiler.compileCached(text);
@@ -85,7 +85,7 @@ public final class Filter implements EventPredicate {
 
   /** Like {@link #compile}, for an optional filter. */
   public static Optional<Filter> compileIfPresent(Optional<String> text) {
-    return text.isPresent() ? Optional.of(compile(text.get())) : Optional.empty();
+    return text.map(Filter::compile);
   }
 
   /** Like {@link #compile}, but for the filter of a grant, which may also use {@code auth}. */
@@ -245,11 +245,11 @@ public final class Filter implements EventPredicate {
   private CelRuntime.Program program() {
     CelRuntime.Program current = program;
     if (current == null) {
-      current =
-          ServiceResult.of(() -> FilterCompiler.compile(text, false))
-              .toOptional()
-              .orElseThrow()
-              .program();
+      try {
+        current = FilterCompiler.compile(text, false).program();
+      } catch (ServiceException e) {
+        throw new IllegalStateException("a stored filter is invalid", e);
+      }
       program = current;
     }
     return current;

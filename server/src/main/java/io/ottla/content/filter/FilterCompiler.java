@@ -23,7 +23,7 @@ import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -81,12 +81,10 @@ final class FilterCompiler {
     if (cached != null) {
       return cached;
     }
-    ServiceResult<Filter> result =
-        text.length() <= UNTHROTTLED_CHARS
-            ? ServiceResult.of(() -> compile(text, false))
-            : ServiceResult.of(() -> compileThrottled(text));
-    result.toOptional().ifPresent(filter -> CACHE.put(text, filter));
-    return result.orThrow();
+    Filter filter =
+        text.length() <= UNTHROTTLED_CHARS ? compile(text, false) : compileThrottled(text);
+    CACHE.put(text, filter);
+    return filter;
   }
 
   /** See {@link Filter#restore}. */
@@ -114,18 +112,18 @@ final class FilterCompiler {
 
   static Filter compile(String text, boolean allowsAuth) {
     if (text.length() > Filter.MAX_CHARS) {
-      return invalid(
+      throw invalid(
           CelSourceLocation.of(1, Filter.MAX_CHARS),
           "a filter may have at most " + Filter.MAX_CHARS + " characters");
     }
     if (!UTF_8.newEncoder().canEncode(text)) {
-      return invalid(CelSourceLocation.NONE, "the text has an unpaired surrogate");
+      throw invalid(CelSourceLocation.NONE, "the text has an unpaired surrogate");
     }
     try {
       return checkAndPlan(text, COMPILER.parse(text).getAst(), allowsAuth);
     } catch (CelValidationException e) {
       CelIssue issue = e.getErrors().getFirst();
-      return invalid(issue.getSourceLocation(), issue.getMessage());
+      throw invalid(issue.getSourceLocation(), issue.getMessage());
     }
   }
 
@@ -143,9 +141,9 @@ final class FilterCompiler {
           Optional.ofNullable(source.getPositionsMap().get(e.expressionId()))
               .flatMap(source::getOffsetLocation)
               .orElse(CelSourceLocation.NONE);
-      return invalid(location, e.getMessage());
+      throw invalid(location, e.getMessage());
     } catch (CelEvaluationException e) {
-      return invalid(CelSourceLocation.NONE, e.getMessage());
+      throw invalid(CelSourceLocation.NONE, e.getMessage());
     }
   }
 
@@ -160,12 +158,12 @@ final class FilterCompiler {
         checked.getExpr(), checked.getSource(), references, checked.getTypeMap());
   }
 
-  private static Filter invalid(CelSourceLocation location, String reason) {
+  private static ServiceException invalid(CelSourceLocation location, String reason) {
     // CEL counts lines from one and columns from zero. Both are negative if unknown.
     int line = Math.max(1, location.getLine());
     int column = Math.max(0, location.getColumn()) + 1;
     String position = (line > 1 ? "line " + line + ", " : "") + "column " + column;
-    throw ServiceError.of(
+    return ServiceError.of(
             ErrorCode.INVALID_FILTER,
             "invalid filter at " + position + ": " + ServiceError.abbreviate(reason))
         .inField("filter")

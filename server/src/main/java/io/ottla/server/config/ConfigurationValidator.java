@@ -7,7 +7,7 @@ import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.Membership;
 import io.ottla.cluster.membership.NodeConfig;
 import io.ottla.content.filter.Filter;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.storage.bucket.BucketUrl;
@@ -268,11 +268,14 @@ final class ConfigurationValidator {
                 configuration.errorMessage(
                     Settings.FILTERS,
                     "has a name that is not 1 to 64 letters, digits, _ and -: " + name));
-          } else if (ServiceResult.of(() -> Filter.compileForGrant(text))
-              instanceof ServiceResult.Rejected<Filter>(var error)) {
-            errors.add(
-                configuration.errorMessage(
-                    Settings.FILTERS, "entry " + name + ": " + error.detail()));
+          } else {
+            try {
+              Filter.compileForGrant(text);
+            } catch (ServiceException e) {
+              errors.add(
+                  configuration.errorMessage(
+                      Settings.FILTERS, "entry " + name + ": " + e.getMessage()));
+            }
           }
         });
     for (var setting : List.of(Settings.OIDC_PERMISSIONS, Settings.TLS_CLIENT_PERMISSIONS)) {
