@@ -3,7 +3,6 @@ package io.ottla.cluster.dispatch;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.TakeSource;
 import io.ottla.cluster.append.TakeSource.Take;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand;
@@ -283,7 +282,7 @@ public final class JobDispatcher {
                 now,
                 view -> {
                   view.noteWorker();
-                  return Done.DONE;
+                  return true;
                 });
       }
     }

@@ -1,6 +1,5 @@
 package io.ottla.cluster.forwarding;
 
-import io.ottla.platform.result.Done;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
@@ -62,7 +61,7 @@ abstract class LeaderService implements PeerService {
 
   private final class Connection implements ConnectionHandler {
     /** That of the running {@link LeaderRpc#LEND}, or else unused. */
-    private volatile CompletableFuture<Done> disconnected = new CompletableFuture<>();
+    private volatile CompletableFuture<Void> disconnected = new CompletableFuture<>();
 
     @Override
     public Frame handle(Frame request) throws IOException {
@@ -95,7 +94,7 @@ abstract class LeaderService implements PeerService {
 
     @Override
     public void close() {
-      disconnected.complete(Done.DONE);
+      disconnected.complete(null);
     }
   }
 

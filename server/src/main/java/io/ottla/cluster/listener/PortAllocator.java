@@ -2,7 +2,7 @@ package io.ottla.cluster.listener;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -55,13 +55,12 @@ public record PortAllocator(
   }
 
   /**
-   * Returns an error if the requested ports are out of range or in use.
+   * Throws if the requested ports are out of range or in use.
    *
    * @param firstPort the first port, {@link KafkaPorts#NONE} or {@link KafkaPorts#ANY}
    */
   public void validate(int firstPort) {
     if (firstPort == KafkaPorts.NONE || firstPort == KafkaPorts.ANY) {
-
       return;
     }
     int maxFirstPort = KafkaPorts.MAX_PORT - brokerCount + 1;
@@ -75,23 +74,20 @@ public record PortAllocator(
     }
     Optional<String> other = findConflictingCluster(firstPort);
     if (other.isPresent()) {
-      ServiceResult.throwIfPresent(
-          inUse(
-              "ports %d to %d overlap the ports of cluster %s"
-                  .formatted(firstPort, firstPort + brokerCount - 1, other.get())));
-      return;
+      throw inUse(
+          "ports %d to %d overlap the ports of cluster %s"
+              .formatted(firstPort, firstPort + brokerCount - 1, other.get()));
     }
     for (int broker : localBrokers) {
       int port = firstPort + broker - 1;
       if (!currentPorts.contains(port) && !isFree(port)) {
-        ServiceResult.throwIfPresent(inUse("port " + port + " is in use by another program"));
-        return;
+        throw inUse("port " + port + " is in use by another program");
       }
     }
   }
 
-  private static Optional<ServiceError> inUse(String detail) {
-    return Optional.of(ServiceError.of(ErrorCode.PORT_IN_USE, detail).inField("kafka_port"));
+  private static ServiceException inUse(String detail) {
+    return ServiceError.of(ErrorCode.PORT_IN_USE, detail).inField("kafka_port").exception();
   }
 
   /**

@@ -5,7 +5,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.concurrent.IdleTracker;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ErasureDeadline;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.MetadataCommand;
@@ -86,7 +85,7 @@ final class ErasureTracker {
       return true;
     }
     LOG.info("repeating erasures by key after an unclean recovery: cluster={}", cluster.name());
-    return submit(new MetadataCommand.ReopenErasures(rollbacks));
+    return cluster.trySubmit(new MetadataCommand.ReopenErasures(rollbacks), SUBMIT_TIMEOUT);
   }
 
   /** Completes erasures in order, as their partitions finish them. */
@@ -96,7 +95,7 @@ final class ErasureTracker {
       var command =
           new MetadataCommand.CompleteErasure(
               erasure.id(), status.erasedEvents(), status.endOffsets(), rollbacks);
-      if (!status.isFinished() || !submit(command)) {
+      if (!status.isFinished() || !cluster.trySubmit(command, SUBMIT_TIMEOUT)) {
         return;
       }
       LOG.info(
@@ -123,7 +122,7 @@ final class ErasureTracker {
       long beforeMs = Math.min(newestExpiredMs.getAsLong() + 1, oldestRestorePointMs());
       if (cluster.view().erasures().all().stream()
           .anyMatch(each -> !each.isRunning() && each.changedAtMs() < beforeMs)) {
-        var _ = submit(new MetadataCommand.ExpireErasures(beforeMs));
+        cluster.trySubmit(new MetadataCommand.ExpireErasures(beforeMs), SUBMIT_TIMEOUT);
       }
     } catch (IOException e) {
       LOG.warn(
@@ -140,10 +139,5 @@ final class ErasureTracker {
     }
     Optional<RestorePoint> newest = archive.get().newest();
     return newest.isEmpty() ? Long.MAX_VALUE : archive.get().oldest(newest.get()).guardedTimeMs();
-  }
-
-  private boolean submit(MetadataCommand command) {
-    return ServiceResult.of(() -> cluster.submit(command, SUBMIT_TIMEOUT))
-        instanceof ServiceResult.Ok<?>;
   }
 }

@@ -3,11 +3,8 @@ package io.ottla.cluster.maintenance;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand;
@@ -76,19 +73,17 @@ public final class ProducerExpiry {
     if (cluster.isViewCurrent()
         && cluster.isController()
         && !cluster.view().producers().isEmpty()) {
-      ServiceResult.of(() -> fetchLastUsedMs())
-          .map(this::findIdleProducers)
-          .toOptional()
-          .ifPresent(arg0 -> ServiceResult.ofVoid(() -> expire(arg0)));
+      try {
+        expire(findIdleProducers(fetchLastUsedMs()));
+      } catch (ServiceException e) {
+        // The next sweep tries again.
+      }
     }
     for (DataGroup group : cluster.dataGroups()) {
       if (cluster.isViewCurrent()) {
         group
             .localLeader()
-            .ifPresent(
-                leader ->
-                    ServiceResult.ofVoid(
-                        () -> propagate(group, leader.producersLastUsedMs().keySet())));
+            .ifPresent(leader -> tryPropagate(group, leader.producersLastUsedMs().keySet()));
       }
       for (StateKind kind : ExpireIdleProducers.KINDS) {
         expireUnregistered(group, kind, cluster.clock(), UNREGISTERED_IDLE_TIMEOUT);
@@ -100,41 +95,37 @@ public final class ProducerExpiry {
    * Expires an owner's HTTP and Kafka producers that have been idle for at least {@code minIdle}.
    * Blocks until every data group has dropped their state.
    *
-   * @return the number of registered producers that expired, or a retriable error if a group is
-   *     unavailable, in which case some producers may have expired
+   * @return the number of registered producers that expired
+   * @throws ServiceException a retriable error if a group is unavailable, in which case some
+   *     producers may have expired
    */
-  public Integer expireOwnedBy(Owner owner, Duration minIdle) {
+  public int expireOwnedBy(Owner owner, Duration minIdle) {
     long idleBeforeMs = clock.millis() - minIdle.toMillis() + 1;
-    return ServiceResult.of(() -> fetchLastUsedMs())
-        .then(lastUsedMs -> ServiceResult.of(() -> expireIdle(owner, idleBeforeMs, lastUsedMs)))
-        .mapError(error -> error.withContext("not all producers were deleted").retrySoon())
-        .orThrow();
-  }
-
-  private Integer expireIdle(Owner owner, long idleBeforeMs, Map<Long, Long> lastUsedMs) {
-    List<Long> ids =
-        cluster.view().producers().stream()
-            .filter(producer -> producer.owner().equals(owner))
-            .filter(
-                producer ->
-                    lastUsedMs.getOrDefault(producer.id(), producer.guardedCreatedAtMs())
-                        < idleBeforeMs)
-            .map(Producer::id)
-            .toList();
-    ServiceResult<Done> result = ServiceResult.ofVoid(() -> expire(ids));
-    List<DataCommand> expireUnregistered =
-        ExpireIdleProducers.KINDS.stream()
-            .<DataCommand>map(
-                kind -> new ExpireIdleProducers(kind, idleBeforeMs, Optional.of(owner)))
-            .toList();
-    for (DataGroup group : cluster.dataGroups()) {
-      result =
-          result
-              .then(_ -> ServiceResult.ofVoid(() -> propagate(group, lastUsedMs.keySet())))
-              .then(_ -> ServiceResult.ofVoid(() -> group.execute(expireUnregistered)));
+    try {
+      Map<Long, Long> lastUsedMs = fetchLastUsedMs();
+      List<Long> ids =
+          cluster.view().producers().stream()
+              .filter(producer -> producer.owner().equals(owner))
+              .filter(
+                  producer ->
+                      lastUsedMs.getOrDefault(producer.id(), producer.guardedCreatedAtMs())
+                          < idleBeforeMs)
+              .map(Producer::id)
+              .toList();
+      expire(ids);
+      List<DataCommand> expireUnregistered =
+          ExpireIdleProducers.KINDS.stream()
+              .<DataCommand>map(
+                  kind -> new ExpireIdleProducers(kind, idleBeforeMs, Optional.of(owner)))
+              .toList();
+      for (DataGroup group : cluster.dataGroups()) {
+        propagate(group, lastUsedMs.keySet());
+        group.execute(expireUnregistered);
+      }
+      return ids.size();
+    } catch (ServiceException e) {
+      throw e.error().withContext("not all producers were deleted").retrySoon().exception();
     }
-    result.orThrow();
-    return ids.size();
   }
 
   /** Returns the time of each producer's last append. Fails if a group is unavailable. */
@@ -142,12 +133,9 @@ public final class ProducerExpiry {
     Map<Long, Long> lastUsedMs = new HashMap<>();
     List<? extends DataGroup> groups = cluster.dataGroups();
     for (DataGroup group : groups) {
-      ServiceResult<Map<Long, Long>> response =
-          ServiceResult.of(() -> group.queryLeader(new LeaderQuery.ProducersLastUsed()));
-      if (!(response instanceof ServiceResult.Ok<Map<Long, Long>>(var ofGroup))) {
-        return response.orThrow();
-      }
-      ofGroup.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max));
+      group
+          .queryLeader(new LeaderQuery.ProducersLastUsed())
+          .forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max));
     }
     if (!cluster.awaitCurrentView()) {
       throw cluster.staleViewError().exception();
@@ -199,11 +187,7 @@ public final class ProducerExpiry {
   /** Removes producers from the metadata. Stops at the first failure. */
   void expire(List<Long> ids) {
     for (List<Long> chunk : chunks(ids.stream())) {
-      if (ServiceResult.of(
-              () -> cluster.submit(new MetadataCommand.ExpireProducers(chunk), SUBMIT_TIMEOUT))
-          instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-        throw error.exception();
-      }
+      cluster.submit(new MetadataCommand.ExpireProducers(chunk), SUBMIT_TIMEOUT);
       LOG.info("producers expired: cluster={} producers={}", cluster.name(), chunk.size());
     }
   }
@@ -212,16 +196,21 @@ public final class ProducerExpiry {
    * Removes those of the given producers that have expired in the metadata from a data group. Stops
    * at the first failure.
    */
-  void propagate(DataGroup group, Set<Long> ids) {
+  private void propagate(DataGroup group, Set<Long> ids) {
     ClusterView view = cluster.view();
     LongPredicate isExpired = id -> view.wasEverRegistered(id) && view.producer(id).isEmpty();
     for (List<Long> chunk : chunks(ids.stream().filter(isExpired::test))) {
       var command = new DataCommand.ExpireProducers(withAdjacentExpired(chunk, isExpired));
-      if (ServiceResult.ofVoid(() -> group.execute(List.of(command)))
-          instanceof ServiceResult.Rejected<Done> failure) {
-        failure.orThrow();
-        return;
-      }
+      group.execute(List.of(command));
+    }
+  }
+
+  /** Like {@link #propagate}, but ignores a failure. */
+  void tryPropagate(DataGroup group, Set<Long> ids) {
+    try {
+      propagate(group, ids);
+    } catch (ServiceException e) {
+      // The next sweep tries again.
     }
   }
 

@@ -2,6 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -191,9 +192,7 @@ public final class ProducerStateEviction {
       Optional<LeaderReplica> leader = group.localLeader();
       if (leader.isPresent() && !httpOwnersAtLimit(leader.get()).isEmpty()) {
         // The controller may have expired producers that this group still has state for.
-        var _ =
-            ServiceResult.ofVoid(
-                () -> expiry.propagate(group, leader.get().producersLastUsedMs().keySet()));
+        expiry.tryPropagate(group, leader.get().producersLastUsedMs().keySet());
         for (String ownerId : httpOwnersAtLimit(leader.get())) {
           if (!canEvictUnregistered(leader.get(), ownerId)) {
             expireLongestIdle(ownerId, leader.get().producersLastUsedMs()::containsKey);
@@ -225,7 +224,7 @@ public final class ProducerStateEviction {
   /** A registered producer expires in the whole cluster, so its appends in all groups count. */
   private void expireLongestIdle(String ownerId, LongPredicate isCandidate) {
     Map<Long, Long> lastUsedMs =
-        ServiceResult.of(() -> expiry.fetchLastUsedMs()).toOptional().orElse(null);
+        ServiceResult.of(expiry::fetchLastUsedMs).toOptional().orElse(null);
     if (lastUsedMs == null) {
       return;
     }
@@ -238,16 +237,17 @@ public final class ProducerStateEviction {
         producer -> lastUsedMs.getOrDefault(producer.id(), producer.guardedCreatedAtMs());
     OptionalLong latestMs = latestToEvict(candidates.stream().mapToLong(usedMs), RETRY_WINDOW);
     if (latestMs.isPresent()) {
-      var _ =
-          ServiceResult.ofVoid(
-              () ->
-                  expiry.expire(
-                      candidates.stream()
-                          .filter(producer -> usedMs.applyAsLong(producer) <= latestMs.getAsLong())
-                          .map(Producer::id)
-                          .toList()));
+      try {
+        expiry.expire(
+            candidates.stream()
+                .filter(producer -> usedMs.applyAsLong(producer) <= latestMs.getAsLong())
+                .map(Producer::id)
+                .toList());
+      } catch (ServiceException e) {
+        // Some may have expired. The next sweep tries the others again.
+      }
       for (DataGroup group : cluster.dataGroups()) {
-        var _ = ServiceResult.ofVoid(() -> expiry.propagate(group, lastUsedMs.keySet()));
+        expiry.tryPropagate(group, lastUsedMs.keySet());
       }
     }
   }

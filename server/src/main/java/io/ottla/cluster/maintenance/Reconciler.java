@@ -6,6 +6,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -35,6 +36,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -135,23 +137,17 @@ public final class Reconciler implements AutoCloseable {
 
   /** Returns whether each partition of the topic exists on the leader of its group. */
   public boolean isServed(Topic topic) {
-    return ServiceResult.of(() -> fetchConfigs(topic))
-        .toOptional()
-        .filter(actual -> IntStream.range(0, topic.partitions()).allMatch(actual::containsKey))
-        .isPresent();
+    return configsMatch(
+        topic, actual -> IntStream.range(0, topic.partitions()).allMatch(actual::containsKey));
   }
 
   /** Like {@link #isServed}, but also requires each partition to have the topic's configuration. */
   public boolean isConfigured(Topic topic) {
     PartitionConfig desired = PartitionConfig.of(topic.config());
-    return ServiceResult.of(() -> fetchConfigs(topic))
-        .toOptional()
-        .filter(
-            actual ->
-                IntStream.range(0, topic.partitions())
-                    .mapToObj(actual::get)
-                    .allMatch(desired::equals))
-        .isPresent();
+    return configsMatch(
+        topic,
+        actual ->
+            IntStream.range(0, topic.partitions()).mapToObj(actual::get).allMatch(desired::equals));
   }
 
   /**
@@ -159,18 +155,26 @@ public final class Reconciler implements AutoCloseable {
    * dropped.
    */
   public boolean isDropped(Topic topic) {
-    return ServiceResult.of(() -> fetchConfigs(topic))
-        .toOptional()
-        .filter(Map::isEmpty)
-        .isPresent();
+    return configsMatch(topic, Map::isEmpty);
+  }
+
+  /** Returns false if a leader is unavailable. */
+  private boolean configsMatch(Topic topic, Predicate<Map<Integer, PartitionConfig>> condition) {
+    try {
+      return condition.test(fetchConfigs(topic));
+    } catch (ServiceException e) {
+      return false;
+    }
   }
 
   /** Returns why the leaders do not reflect a change of the topic yet. Blocks to query them. */
   public String describeDelay(Topic topic) {
-    return ServiceResult.of(() -> fetchConfigs(topic))
-            instanceof ServiceResult.Rejected<?>(var error)
-        ? error.detail()
-        : "a leader has not applied the change in time";
+    try {
+      fetchConfigs(topic);
+      return "a leader has not applied the change in time";
+    } catch (ServiceException e) {
+      return e.error().detail();
+    }
   }
 
   /** Fetches the topic's partition configurations from the leaders. Fails if any is unavailable. */
@@ -178,14 +182,8 @@ public final class Reconciler implements AutoCloseable {
     Map<Integer, PartitionConfig> actual = new HashMap<>();
     for (int number :
         new HashSet<>(cluster.view().topic(topic.id()).orElse(topic).groupOfPartition())) {
-      var response =
-          ServiceResult.of(
-              () ->
-                  cluster.dataGroup(number).queryLeader(new LeaderQuery.TopicConfigs(topic.id())));
-      if (!(response instanceof ServiceResult.Ok<Map<Integer, PartitionConfig>>(var configs))) {
-        return response.orThrow();
-      }
-      actual.putAll(configs);
+      actual.putAll(
+          cluster.dataGroup(number).queryLeader(new LeaderQuery.TopicConfigs(topic.id())));
     }
     return actual;
   }
@@ -235,11 +233,8 @@ public final class Reconciler implements AutoCloseable {
     // Read the view first: a restore is registered locally before it appears in the view.
     Optional<Topic> restoring = cluster.view().restoringTopics().stream().findAny();
     if (restoring.isPresent() && cluster.isController() && !cluster.hasLocalRestore()) {
-      var result =
-          ServiceResult.of(
-              () ->
-                  cluster.submit(
-                      new MetadataCommand.AbandonRestore(restoring.get().id()), SUBMIT_TIMEOUT));
+      var command = new MetadataCommand.AbandonRestore(restoring.get().id());
+      var result = ServiceResult.of(() -> cluster.submit(command, SUBMIT_TIMEOUT));
       LOG.info("restore abandoned: cluster={} outcome={}", cluster.name(), result);
       schedulePass(PASS_INTERVAL);
     }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.directory.identity.NodeFiles;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -231,10 +231,11 @@ final class DeploymentViewCache {
   }
 
   private ViewResponse call(int node, ViewQuery query) throws IOException {
-    return switch (ServiceResult.of(() -> peers.call(node, query))) {
-      case ServiceResult.Ok<ViewResponse>(var response) -> response;
-      case ServiceResult.Rejected<ViewResponse>(var error) -> throw new IOException(error.detail());
-    };
+    try {
+      return peers.call(node, query);
+    } catch (ServiceException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   /** Blocks until the view includes the entry at this index. Returns false on timeout. */

@@ -2,11 +2,8 @@ package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.partition.SegmentSource;
 import io.ottla.state.partition.SegmentSource.Layout;
@@ -48,21 +45,8 @@ public final class RemoteBrokers {
   private record ControlRequest(UUID clusterId, int broker, BrokerControl.BrokerAction action)
       implements RpcRequest<ControlResponse> {}
 
-  /** The serialized form of a {@link BrokerControl}'s result. */
-  private record ControlResponse(Optional<String> failure) {
-    static ControlResponse of(ServiceResult<Done> result) {
-      return new ControlResponse(
-          result instanceof ServiceResult.Rejected<Done>(ServiceError error)
-              ? Optional.of(error.detail())
-              : Optional.empty());
-    }
-
-    void toResult() {
-      if (failure.isPresent()) {
-        throw new ServiceException(ErrorCode.BROKER_FAILED, failure.get());
-      }
-    }
-  }
+  /** The failure is the detail of the {@link BrokerControl}'s rejection. */
+  private record ControlResponse(Optional<String> failure) {}
 
   @JsonTypeName("replica_extents")
   private record LogInfoRequest(UUID clusterId, Optional<UUID> topicId)
@@ -100,12 +84,14 @@ public final class RemoteBrokers {
       BrokerControl control, ReplicaLogInfoSource logInfos, LocalReplicas replicas) {
     rpc.register(
         ControlRequest.class,
-        request ->
-            ControlResponse.of(
-                ServiceResult.ofVoid(
-                    () ->
-                        control.startOrStop(
-                            request.clusterId(), request.broker(), request.action()))));
+        request -> {
+          try {
+            control.startOrStop(request.clusterId(), request.broker(), request.action());
+            return new ControlResponse(Optional.empty());
+          } catch (ServiceException e) {
+            return new ControlResponse(Optional.of(e.error().detail()));
+          }
+        });
     rpc.register(
         LogInfoRequest.class,
         request -> logInfos.localLogInfos(request.clusterId(), request.topicId()));
@@ -151,7 +137,11 @@ public final class RemoteBrokers {
   /** Stops or starts a broker on another node. Fails with {@code BROKER_FAILED}. */
   public void startOrStop(int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
     try {
-      rpc.call(node, new ControlRequest(clusterId, broker, action)).toResult();
+      Optional<String> failure =
+          rpc.call(node, new ControlRequest(clusterId, broker, action)).failure();
+      if (failure.isPresent()) {
+        throw new ServiceException(ErrorCode.BROKER_FAILED, failure.get());
+      }
     } catch (IOException e) {
       throw new ServiceException(
           ErrorCode.BROKER_FAILED, "node " + node + " did not respond: " + e.getMessage());

@@ -358,7 +358,6 @@ public final class Broker {
   void startManually() {
     try {
       restart();
-
     } catch (BrokerDirectoryException e) {
       throw new ServiceException(ErrorCode.BROKER_FAILED, e.getMessage());
     } catch (IOException e) {

@@ -2,21 +2,20 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.transport.ClusterNetwork;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -54,8 +53,13 @@ final class BrokerLifecycle implements Executor {
     executor.execute(task);
   }
 
+  /** Runs a task on the lifecycle thread, and rethrows its rejection. */
   private void runAndWait(Runnable task) {
-    CompletableFuture.runAsync(task, executor).join();
+    try {
+      CompletableFuture.runAsync(task, executor).join();
+    } catch (CompletionException e) {
+      throw e.getCause() instanceof ServiceException rejection ? rejection : e;
+    }
   }
 
   private void runAndNotify(Runnable task) {
@@ -112,22 +116,21 @@ final class BrokerLifecycle implements Executor {
 
   /** Stops or starts a broker. Fails with {@code BROKER_FAILED}. */
   void startOrStop(Broker broker, BrokerAction action) {
-    AtomicReference<ServiceResult<Done>> result =
-        new AtomicReference<>(ServiceResult.ok(Done.DONE));
+
     runAndNotify(
         () -> {
           switch (action) {
             case STOP -> broker.stop();
             case CRASH -> broker.crash();
-            case START ->
-                result.set(
-                    brokers.contains(broker)
-                        ? ServiceResult.ofVoid(() -> broker.startManually())
-                        : ServiceResult.rejected(
-                            ErrorCode.BROKER_FAILED, "the broker is being reassigned"));
+            case START -> {
+              if (!brokers.contains(broker)) {
+                throw new ServiceException(
+                    ErrorCode.BROKER_FAILED, "the broker is being reassigned");
+              }
+              broker.startManually();
+            }
           }
         });
-    result.get().orThrow();
   }
 
   /** Schedules the cleanup of a failed broker. May be called from any thread. */

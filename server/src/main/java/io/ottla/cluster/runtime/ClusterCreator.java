@@ -3,11 +3,9 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.backup.BackupNames;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.listener.PortAllocator;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
@@ -85,17 +83,9 @@ public final class ClusterCreator {
 
   /** Implements {@link Deployment#createCluster}. */
   Cluster create(ClusterSpec spec) {
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(() -> mode.validateBrokerCount(spec.brokers()))
-            .or(
-                () ->
-                    ServiceResult.errorOf(
-                        () -> provisioner.checkNoBackup(spec, deployment.snapshot())));
-    if (error.isPresent()) {
-      throw error.get().exception();
-    }
-    return awaitReady(
-        deployment.underProvisioningLock(() -> ServiceResult.of(() -> submit(spec))).orThrow());
+    mode.validateBrokerCount(spec.brokers());
+    provisioner.checkNoBackup(spec, deployment.snapshot());
+    return awaitReady(deployment.underProvisioningLock(() -> submit(spec)));
   }
 
   /**
@@ -111,12 +101,13 @@ public final class ClusterCreator {
       awaitPending(requested);
       return;
     }
-    ServiceResult<Done> result =
-        ServiceResult.ofVoid(() -> checkNothingToRestore())
-            .then(_ -> ServiceResult.ofVoid(() -> createMain()))
-            .then(_ -> ServiceResult.ofVoid(() -> awaitPending(requested)));
-    deployment.find(MAIN).ifPresent(cluster -> cluster.locator().awaitPorts());
-    result.orThrow();
+    try {
+      checkNothingToRestore();
+      createMain();
+      awaitPending(requested);
+    } finally {
+      deployment.find(MAIN).ifPresent(cluster -> cluster.locator().awaitPorts());
+    }
   }
 
   /**
@@ -150,18 +141,20 @@ public final class ClusterCreator {
 
   /** Returns whether another attempt should follow. A backup in the bucket ends the attempts. */
   private boolean attemptAtStartup() {
-    if (!hasNoCluster()
-        || !(ServiceResult.ofVoid(() -> checkNothingToRestore())
-                .then(_ -> ServiceResult.ofVoid(() -> createMainOnController()))
-            instanceof ServiceResult.Rejected<?>(ServiceError error))) {
+    try {
+      if (hasNoCluster()) {
+        checkNothingToRestore();
+        createMainOnController();
+      }
       startupFailure = Optional.empty();
       return false;
+    } catch (ServiceException e) {
+      if (!startupFailure.equals(Optional.of(e.error().detail()))) {
+        LOG.warn("cannot create the cluster main: {}", e.error().detail());
+      }
+      startupFailure = Optional.of(e.error().detail());
+      return e.code().retriable() && !BackupNames.reportsBackup(e.error());
     }
-    if (!startupFailure.equals(Optional.of(error.detail()))) {
-      LOG.warn("cannot create the cluster main: {}", error.detail());
-    }
-    startupFailure = Optional.of(error.detail());
-    return error.code().retriable() && !BackupNames.reportsBackup(error);
   }
 
   private void createMainOnController() {
@@ -192,35 +185,33 @@ public final class ClusterCreator {
   }
 
   private void checkNothingToRestore() {
-    config
-        .settings()
-        .bucket()
-        .flatMap(
-            settings ->
-                ServiceResult.errorOf(() -> BackupNames.checkNothingToRestore(settings.bucket())))
-        .filter(_ -> hasNoCluster()) // The backup may be that of a concurrent request's cluster.
-        .<ServiceResult<Done>>map(ServiceResult::rejected)
-        .orElse(ServiceResult.ok(Done.DONE))
-        .orThrow();
+    try {
+      config
+          .settings()
+          .bucket()
+          .ifPresent(settings -> BackupNames.checkNothingToRestore(settings.bucket()));
+    } catch (ServiceException e) {
+      if (hasNoCluster()) { // The backup may be that of a concurrent request's cluster.
+        throw e;
+      }
+    }
   }
 
   /** Creates {@value #MAIN}, unless a concurrent request has created any cluster first. */
   private void createMain() {
-    // A new controller may not have applied the creations of the previous one yet.
-    ServiceResult<Done> confirmed =
-        ServiceResult.ofVoid(() -> registry.confirmClusters(Optional.empty()));
-    Optional<ServiceResult<ClusterIdentity>> submitted =
+    try {
+      // A new controller may not have applied the creations of the previous one yet.
+      registry.confirmClusters(Optional.empty());
+    } catch (ServiceException e) {
+      if (deployment.underProvisioningLock(this::hasNoCluster)) {
+        throw e;
+      }
+      return;
+    }
+    Optional<ClusterIdentity> submitted =
         deployment.underProvisioningLock(
-            () ->
-                hasNoCluster()
-                    ? Optional.of(confirmed.then(_ -> ServiceResult.of(() -> submit(mainSpec()))))
-                    : Optional.empty());
-    submitted
-        .map(
-            result ->
-                result.then(arg0 -> ServiceResult.of(() -> awaitReady(arg0))).map(_ -> Done.DONE))
-        .orElse(ServiceResult.ok(Done.DONE))
-        .orThrow();
+            () -> hasNoCluster() ? Optional.of(submit(mainSpec())) : Optional.empty());
+    submitted.ifPresent(this::awaitReady);
   }
 
   private ClusterSpec mainSpec() {
@@ -269,11 +260,7 @@ public final class ClusterCreator {
     PortAllocator ports = mode.portAllocator(deployment.snapshot(), spec.name(), spec.brokers());
     checkConflicts(spec);
     config.reserve().checkFreeSpace(config.disk(), config.dataDirectories());
-    ServiceResult.throwIfPresent(
-        spec.kafkaPort().stream()
-            .boxed()
-            .findAny()
-            .flatMap(arg1 -> ServiceResult.errorOf(() -> ports.validate(arg1))));
+    spec.kafkaPort().ifPresent(ports::validate);
     deployment.restorer().checkNotRunning();
     List<Integer> nodes = place(spec);
     return register(
@@ -304,17 +291,12 @@ public final class ClusterCreator {
           .inField("name")
           .exception();
     }
-    Optional<ServiceError> error =
-        existing
-            .findOffline(spec.name())
-            .map(ClusterList::offlineError)
-            .or(
-                () ->
-                    ServiceResult.errorOf(
-                        () -> existing.checkDirectoryUnused(spec.logDirectory())));
-    if (error.isPresent() || mode.placesCells()) {
-      ServiceResult.throwIfPresent(error);
-    } else {
+    Optional<OfflineCluster> offline = existing.findOffline(spec.name());
+    if (offline.isPresent()) {
+      throw ClusterList.offlineError(offline.get());
+    }
+    existing.checkDirectoryUnused(spec.logDirectory());
+    if (!mode.placesCells()) {
       provisioner.checkCapacity(spec, existing.clusters());
     }
   }
@@ -322,13 +304,8 @@ public final class ClusterCreator {
   /** Checks a new cluster for conflicts, and chooses its nodes. Requires the provisioning lock. */
   List<Integer> place(ClusterSpec spec) {
     try {
-      Optional<ServiceError> error = ServiceResult.errorOf(() -> checkConflicts(spec));
-      if (error.isEmpty()) {
-        error = ServiceResult.errorOf(() -> provisioner.validateDirectory(spec.logDirectory()));
-      }
-      if (error.isPresent()) {
-        throw error.get().exception();
-      }
+      checkConflicts(spec);
+      provisioner.validateDirectory(spec.logDirectory());
       return registry.place(spec);
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
@@ -352,10 +329,8 @@ public final class ClusterCreator {
     pending.put(identity.clusterId(), creation);
     try {
       int portSetting = kafkaPort.orElseGet(() -> ports.defaultSetting(isDefault(identity)));
-      var result =
-          ServiceResult.ofVoid(() -> registry.create(identity, nodes, portSetting, restore));
-      isSubmitted = result instanceof ServiceResult.Ok;
-      result.orThrow();
+      registry.create(identity, nodes, portSetting, restore);
+      isSubmitted = true;
       return identity;
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create cluster " + identity.name(), e);
@@ -404,7 +379,7 @@ public final class ClusterCreator {
                 ? Optional.of("the server is stopping")
                 : registry.creationFailure(id);
         if (failure.isPresent()) {
-          return notReady(subject, failure.get());
+          throw notReady(subject, failure.get());
         }
         Optional<Cluster> cluster = deployment.snapshot().find(id);
         if (cluster.isEmpty()) {
@@ -417,11 +392,11 @@ public final class ClusterCreator {
     } finally {
       pending.remove(id);
     }
-    return notReady(subject, "see GET /health/ready for the reason");
+    throw notReady(subject, "see GET /health/ready for the reason");
   }
 
-  private static Cluster notReady(String subject, String reason) {
-    throw new ServiceException(
+  private static ServiceException notReady(String subject, String reason) {
+    return new ServiceException(
         ErrorCode.NOT_READY, "%s was created, but is not ready: %s".formatted(subject, reason));
   }
 }

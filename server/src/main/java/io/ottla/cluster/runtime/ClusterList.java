@@ -8,7 +8,6 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.TopicClaims;
@@ -72,41 +71,41 @@ record ClusterList(
             .toList());
   }
 
-  /** Returns an error if the log directory equals or overlaps that of an existing cluster. */
+  /**
+   * Throws {@code LOG_DIRECTORY_IN_USE} if the log directory equals or overlaps that of an existing
+   * cluster.
+   */
   void checkDirectoryUnused(String logDirectory) {
     for (OfflineCluster other : offlineClusters) {
       if (LogDirectories.overlap(other.logDirectory(), logDirectory)) {
-        throw ServiceError.of(
-                ErrorCode.LOG_DIRECTORY_IN_USE,
-                "log_directory "
-                    + ServiceError.abbreviate(logDirectory)
-                    + " overlaps the directory of an offline cluster: "
-                    + other.reason())
-            .inField("log_directory")
-            .exception();
+        throw directoryInUse(logDirectory, "an offline cluster: " + other.reason());
       }
     }
     checkNoOverlap(logDirectory, clusters.stream().map(Cluster::identity));
   }
 
-  /** Returns an error if the directory is, contains or is inside that of one of the clusters. */
+  /**
+   * Throws {@code LOG_DIRECTORY_IN_USE} if the directory is, contains or is inside that of one of
+   * the clusters.
+   */
   static void checkNoOverlap(String logDirectory, Stream<ClusterIdentity> others) {
-    ServiceResult.throwIfPresent(
-        others
-            .filter(other -> LogDirectories.overlap(other.logDirectory(), logDirectory))
-            .findFirst()
-            .map(
-                other ->
-                    ServiceError.of(
-                            ErrorCode.LOG_DIRECTORY_IN_USE,
-                            "log_directory "
-                                + ServiceError.abbreviate(logDirectory)
-                                + " overlaps the directory of cluster "
-                                + other.name())
-                        .inField("log_directory")));
+    for (ClusterIdentity other : others.toList()) {
+      if (LogDirectories.overlap(other.logDirectory(), logDirectory)) {
+        throw directoryInUse(logDirectory, "cluster " + other.name());
+      }
+    }
   }
 
-  static ServiceError offlineError(OfflineCluster cluster) {
+  private static ServiceException directoryInUse(String logDirectory, String owner) {
+    String detail =
+        "log_directory %s overlaps the directory of %s"
+            .formatted(ServiceError.abbreviate(logDirectory), owner);
+    return ServiceError.of(ErrorCode.LOG_DIRECTORY_IN_USE, detail)
+        .inField("log_directory")
+        .exception();
+  }
+
+  static ServiceException offlineError(OfflineCluster cluster) {
     return ServiceError.of(
             ErrorCode.CLUSTER_DAMAGED,
             cluster
@@ -115,13 +114,6 @@ record ClusterList(
                     .orElse("the cluster in log_directory " + cluster.logDirectory())
                 + " is offline: "
                 + cluster.reason())
-        .inField("cluster");
-  }
-
-  static <T> T notFound(String name) {
-    throw ServiceError.of(
-            ErrorCode.CLUSTER_NOT_FOUND,
-            "cluster " + ServiceError.abbreviate(name) + " does not exist")
         .inField("cluster")
         .exception();
   }
@@ -129,10 +121,7 @@ record ClusterList(
   /** Returns the cluster with this name or, if the name is empty, the default cluster. */
   Cluster resolveCluster(Optional<String> name) {
     if (name.isPresent()) {
-      return find(name.get())
-          .map(ServiceResult::ok)
-          .orElseGet(() -> ServiceResult.of(() -> offlineOrNotFound(name.get())))
-          .orThrow();
+      return find(name.get()).orElseThrow(() -> offlineOrNotFound(name.get()));
     }
     for (Cluster cluster : clusters) {
       if (cluster.precedence().equals(Precedence.FIRST)) {
@@ -140,7 +129,7 @@ record ClusterList(
       }
     }
     if (!damaged().isEmpty()) {
-      throw offlineError(damaged().getFirst()).exception();
+      throw offlineError(damaged().getFirst());
     }
     if (clusters.isEmpty()) {
       throw new ServiceException(
@@ -168,19 +157,20 @@ record ClusterList(
         .findFirst();
   }
 
-  <T> T offlineOrNotFound(String name) {
-    return findOffline(name)
-        .or(() -> findDamaged(name::equals))
-        .map(cluster -> ServiceResult.<T>rejected(offlineError(cluster)))
-        .orElseGet(() -> ServiceResult.of(() -> notFound(name)))
-        .orThrow();
+  /** Returns the error for a name that no online cluster has. */
+  ServiceException offlineOrNotFound(String name) {
+    Optional<OfflineCluster> offline = findOffline(name).or(() -> findDamaged(name::equals));
+    if (offline.isPresent()) {
+      return offlineError(offline.get());
+    }
+    String detail = "cluster " + ServiceError.abbreviate(name) + " does not exist";
+    return ServiceError.of(ErrorCode.CLUSTER_NOT_FOUND, detail).inField("cluster").exception();
   }
 
   /** Finds a topic in the given cluster or, if none is given, in the one that its name means. */
   ResolvedTopic resolveTopic(Optional<String> cluster, String topic) {
     if (cluster.isPresent()) {
-      Cluster resolved = resolveCluster(cluster);
-      return topicIn(resolved, topic, _ -> false);
+      return topicIn(resolveCluster(cluster), topic, _ -> false);
     }
     return resolveTopicAmong(_ -> true, topic);
   }
@@ -194,16 +184,16 @@ record ClusterList(
           : isUsable.test(cluster.name()) && cluster.precedence().isFirstAmong(isUsable)) {
         // The topic's own copy shows whether an entry has been lost, or has not arrived yet.
         ResolvedTopic found = topicIn(cluster, topic, isUsable);
-        return claimed.isPresent() || found.topic().precedence().isFirstAmong(isUsable)
-            ? found
-            : topicNotFound(topic, "", isUsable);
+        if (claimed.isEmpty() && !found.topic().precedence().isFirstAmong(isUsable)) {
+          throw topicNotFound(topic, "", isUsable);
+        }
+        return found;
       }
     }
     // A 404 would prompt the client to create a damaged cluster's topic in another cluster.
-    return findDamaged(name -> claimed.map(name::equals).orElseGet(() -> isUsable.test(name)))
-        .map(damaged -> ServiceResult.<ResolvedTopic>rejected(offlineError(damaged)))
-        .orElseGet(() -> ServiceResult.of(() -> topicNotFound(topic, "", isUsable)))
-        .orThrow();
+    throw findDamaged(name -> claimed.map(name::equals).orElseGet(() -> isUsable.test(name)))
+        .map(ClusterList::offlineError)
+        .orElseGet(() -> topicNotFound(topic, "", isUsable));
   }
 
   private ResolvedTopic topicIn(Cluster cluster, String name, Predicate<String> isSuggested) {
@@ -213,15 +203,11 @@ record ClusterList(
     return cluster
         .view()
         .topic(name)
-        .map(topic -> ServiceResult.ok(new ResolvedTopic(cluster, topic)))
-        .orElseGet(
-            () ->
-                ServiceResult.of(
-                    () -> topicNotFound(name, " in cluster " + cluster.name(), isSuggested)))
-        .orThrow();
+        .map(topic -> new ResolvedTopic(cluster, topic))
+        .orElseThrow(() -> topicNotFound(name, " in cluster " + cluster.name(), isSuggested));
   }
 
-  private <T> T topicNotFound(String name, String place, Predicate<String> isSuggested) {
+  private ServiceException topicNotFound(String name, String place, Predicate<String> isSuggested) {
     List<String> laterClusters =
         clusters.stream()
             .filter(cluster -> cluster.view().topic(name).isPresent())
@@ -235,6 +221,6 @@ record ClusterList(
                 ? ""
                 : ", or specify the cluster to use the one in "
                     + String.join(" or ", laterClusters));
-    throw ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, detail).inField("topic").exception();
+    return ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, detail).inField("topic").exception();
   }
 }

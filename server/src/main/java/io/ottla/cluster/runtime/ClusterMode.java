@@ -6,7 +6,6 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.MetadataCommand;
-import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Rollback;
 import io.ottla.state.partition.PartitionListener;
@@ -96,7 +95,7 @@ interface ClusterMode {
    * Waits until the local view shows a committed command. Other nodes are notified only of
    * alterations and deletions; they discover new items through a read barrier.
    */
-  MetadataResult awaitVisible(MetadataCommand command, MetadataResult result);
+  void awaitVisible(MetadataCommand command);
 
   /** Implements {@link ServingCluster#isController}. */
   boolean isController();

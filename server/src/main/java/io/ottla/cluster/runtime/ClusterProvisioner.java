@@ -21,7 +21,6 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
@@ -232,10 +231,10 @@ final class ClusterProvisioner {
   Cluster provisionLocal(
       ClusterIdentity identity, IntPredicate isInitiallyLocal, boolean isDataLost, int kafkaPort)
       throws IOException {
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(() -> validateDirectory(identity.logDirectory()));
-    if (error.isPresent()) {
-      throw new IOException(error.get().detail());
+    try {
+      validateDirectory(identity.logDirectory());
+    } catch (ServiceException e) {
+      throw new IOException(e.getMessage(), e);
     }
     Cluster cluster = buildNew(identity, kafkaPort);
     createDirectories(cluster, isInitiallyLocal, isDataLost);
@@ -304,7 +303,7 @@ final class ClusterProvisioner {
     return cluster;
   }
 
-  /** Returns an error if a single server has no memory for another cluster besides these. */
+  /** Throws if a single server has no memory for another cluster besides these. */
   void checkCapacity(ClusterSpec spec, List<Cluster> clusters) {
     stateBudget.checkNewCluster(spec.brokers());
     int replicas = ClusterLayout.replicaCount(spec.brokers());
@@ -321,23 +320,18 @@ final class ClusterProvisioner {
     }
   }
 
-  /**
-   * Returns an error if a new cluster would take the name of one that should be restored instead.
-   */
+  /** Throws if a new cluster would take the name of one that should be restored instead. */
   void checkNoBackup(ClusterSpec spec, ClusterList existing) {
 
-    ServiceResult.throwIfPresent(
-        config
-            .settings()
-            .bucket()
-            .filter(_ -> existing.find(spec.name()).isEmpty())
-            .flatMap(
-                settings ->
-                    ServiceResult.errorOf(
-                        () -> BackupNames.checkUnused(settings.bucket(), spec.name()))));
+    if (existing.find(spec.name()).isEmpty()) {
+      config
+          .settings()
+          .bucket()
+          .ifPresent(settings -> BackupNames.checkUnused(settings.bucket(), spec.name()));
+    }
   }
 
-  /** Returns an error if a new cluster cannot use this log directory on this node. */
+  /** Throws if a new cluster cannot use this log directory on this node. */
   void validateDirectory(String logDirectory) throws IOException {
     directories.validate(logDirectory);
     for (Path directory : directories.clusterDirectories(logDirectory)) {

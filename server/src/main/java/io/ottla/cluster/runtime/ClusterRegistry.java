@@ -1,7 +1,5 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;
@@ -68,10 +66,10 @@ interface ClusterRegistry {
   void setKafkaPort(Cluster cluster, int kafkaPort);
 
   /**
-   * Replicates a deletion; empty if there is nothing to replicate. The caller then removes the
-   * local files.
+   * Replicates a deletion, or returns false if there is nothing to replicate. The caller then
+   * removes the local files.
    */
-  Optional<ServiceResult<Done>> delete(String name);
+  boolean delete(String name);
 
   /**
    * Returns the clusters that are recorded, and so exist even if they are not open here. May omit

@@ -16,10 +16,9 @@ import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.ClusterLoader.ExistingClusters;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -192,7 +191,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   /**
    * Creates a cluster, and blocks until topics can be created in it.
    *
-   * @return the cluster, or an error if the spec is rejected or the cluster is not ready in time
+   * @throws ServiceException if the spec is rejected or the cluster is not ready in time
    * @throws UncheckedIOException if a disk operation fails
    */
   public Cluster createCluster(ClusterSpec spec) {
@@ -318,17 +317,14 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   public Cluster alterCluster(String name, OptionalInt kafkaPort) {
     provisioningLock.lock();
     try {
-      ServiceResult<Cluster> found = ServiceResult.of(() -> resolveCluster(Optional.of(name)));
-      if (kafkaPort.isPresent() && found instanceof ServiceResult.Ok<Cluster>(Cluster cluster)) {
+      Cluster cluster = resolveCluster(Optional.of(name));
+      if (kafkaPort.isPresent()) {
         int newPort = kafkaPort.getAsInt();
         mode.portAllocator(snapshot(), name, cluster.brokers().size()).validate(newPort);
-        if (ServiceResult.ofVoid(() -> registry.setKafkaPort(cluster, newPort))
-            instanceof ServiceResult.Rejected<?>(ServiceError cause)) {
-          throw cause.exception();
-        }
+        registry.setKafkaPort(cluster, newPort);
         applyKafkaPort(cluster, newPort);
       }
-      return found.orThrow();
+      return cluster;
     } catch (IOException e) {
       throw new UncheckedIOException("failed to alter cluster " + name, e);
     } finally {
@@ -346,21 +342,16 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     provisioningLock.lock();
     try {
       find(name).map(Cluster::backup).ifPresent(ClusterArchiver::flush);
-      Optional<ServiceResult<Done>> quorumResult = registry.delete(name);
-      if (quorumResult.orElse(null) instanceof ServiceResult.Rejected<Done> failure) {
-        failure.orThrow();
-        return;
-      }
+      boolean isReplicated = registry.delete(name);
       Optional<Cluster> cluster = find(name);
-      if (cluster.isEmpty()) {
-        if (quorumResult.isPresent()) {
-          quorumResult.get().orThrow();
-        } else {
-          deleteOffline(name);
-        }
-        return;
+      if (cluster.isPresent()) {
+        deleteLocal(cluster.get());
+      } else if (!isReplicated) {
+        // A name never selects a log directory for deletion, because a cluster could take that
+        // name.
+        deleteOffline(
+            snapshot().findOffline(name).orElseThrow(() -> snapshot().offlineOrNotFound(name)));
       }
-      deleteLocal(cluster.get());
 
     } catch (IOException e) {
       throw new UncheckedIOException(
@@ -439,24 +430,14 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     }
   }
 
-  /** A name never selects a log directory for deletion, because a cluster could take that name. */
-  private void deleteOffline(String name) throws IOException {
-    Optional<OfflineCluster> offline = snapshot().findOffline(name);
-    if (offline.isPresent()) {
-      deleteOffline(offline.get());
-    } else {
-      snapshot().offlineOrNotFound(name);
-    }
-  }
-
   private void deleteOffline(OfflineCluster offline) throws IOException {
-    if (offline.state() == OfflineCluster.OfflineState.DELETING
-        || (nodes().isEmpty() && provisioner.hasNoFiles(offline.logDirectory()))) {
-      removeOffline(offline);
-
-      return;
+    boolean isDeletable =
+        offline.state() == OfflineCluster.OfflineState.DELETING
+            || (nodes().isEmpty() && provisioner.hasNoFiles(offline.logDirectory()));
+    if (!isDeletable) {
+      throw ClusterList.offlineError(offline);
     }
-    throw ClusterList.offlineError(offline).exception();
+    removeOffline(offline);
   }
 
   /** Returns the clusters that exist in the data directories but are offline. */
@@ -508,15 +489,17 @@ public final class Deployment implements TopicResolver, AutoCloseable {
    * cluster that could match.
    */
   private <T> T lookUpConsistently(Optional<String> cluster, Supplier<T> lookup) {
-    ServiceResult<T> found = ServiceResult.of(() -> lookup.get());
-    if (found instanceof ServiceResult.Rejected<T>(ServiceError error)
-        && (error.code() == ErrorCode.CLUSTER_NOT_FOUND
-            || error.code() == ErrorCode.CLUSTER_REQUIRED
-            || error.code() == ErrorCode.TOPIC_NOT_FOUND)) {
-      confirmClusters(cluster);
+    try {
       return lookup.get();
+    } catch (ServiceException e) {
+      if (e.code() != ErrorCode.CLUSTER_NOT_FOUND
+          && e.code() != ErrorCode.CLUSTER_REQUIRED
+          && e.code() != ErrorCode.TOPIC_NOT_FOUND) {
+        throw e;
+      }
     }
-    return found.orThrow();
+    confirmClusters(cluster);
+    return lookup.get();
   }
 
   @Override
@@ -526,7 +509,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
 
   @Override
   public ServingCluster cluster(Optional<String> cluster) {
-    return ServiceResult.of(() -> resolveCluster(cluster)).then(ServiceResult::ok).orThrow();
+    return resolveCluster(cluster);
   }
 
   @Override

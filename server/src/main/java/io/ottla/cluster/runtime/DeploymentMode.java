@@ -39,7 +39,7 @@ interface DeploymentMode {
   /** Returns whether the controller places brokers in cells, and checks node capacity itself. */
   boolean placesCells();
 
-  /** Returns an error if this number of brokers cannot be distributed across the nodes. */
+  /** Throws if this number of brokers cannot be distributed across the nodes. */
   void validateBrokerCount(int brokerCount);
 
   /**

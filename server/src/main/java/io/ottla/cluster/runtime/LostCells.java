@@ -12,7 +12,7 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.LostCell;
 import io.ottla.cluster.placement.LostCell.Member;
 import io.ottla.cluster.placement.Topology;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.JournalEnd;
@@ -107,12 +107,12 @@ public record LostCells(Deployment deployment, Nodes nodes) {
     if (status == null || status.broker(name, assignment).isEmpty()) {
       return new Member(name, status != null, /* isStopped= */ status != null, Map.of());
     }
-    return switch (ServiceResult.of(() -> nodes.peers().call(assignment.node(), query))) {
-      case ServiceResult.Ok<Member>(var member) -> member;
-      case ServiceResult.Rejected<Member>(var error) ->
-          throw new CommandRejectedException(
-              "cannot inspect broker %d: %s".formatted(name.broker(), error.detail()));
-    };
+    try {
+      return nodes.peers().call(assignment.node(), query);
+    } catch (ServiceException e) {
+      throw new CommandRejectedException(
+          "cannot inspect broker %d: %s".formatted(name.broker(), e.error().detail()));
+    }
   }
 
   private Member inspectLocal(InspectBroker query) throws IOException {

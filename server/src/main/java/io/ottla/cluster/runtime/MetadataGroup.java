@@ -104,7 +104,11 @@ final class MetadataGroup {
         if (leadership.isPresent()) {
           switch (attempt(leadership.get().term(), command, deadlineNanos)) {
             case ReplicationGroup.ProposalOutcome.Applied applied -> {
-              return toServiceResult((MetadataResult) applied.result());
+              if (applied.result() instanceof MetadataResult.NotInitialized) {
+                throw new ServiceException(
+                    ErrorCode.NOT_READY, "the cluster is still being created");
+              }
+              return (MetadataResult) applied.result();
             }
             case ReplicationGroup.ProposalOutcome.NotAppended notAppended ->
                 reason = notAppended.reason();
@@ -112,7 +116,7 @@ final class MetadataGroup {
               isInDoubt = true;
               reason = unknown.reason();
               if (!isIdempotent(command)) {
-                return notCommitted(true, reason);
+                throw notCommitted(true, reason);
               }
             }
           }
@@ -128,7 +132,7 @@ final class MetadataGroup {
       isInDoubt = true;
       reason = "the server is stopping";
     }
-    return notCommitted(isInDoubt, reason);
+    throw notCommitted(isInDoubt, reason);
   }
 
   /** Replicates a command once, only in the given term, and returns whether it was applied. */
@@ -142,13 +146,6 @@ final class MetadataGroup {
       Thread.currentThread().interrupt();
       return false;
     }
-  }
-
-  private static MetadataResult toServiceResult(MetadataResult result) {
-    if (result instanceof MetadataResult.NotInitialized) {
-      throw new ServiceException(ErrorCode.NOT_READY, "the cluster is still being created");
-    }
-    return result;
   }
 
   private static boolean isIdempotent(MetadataCommand command) {
@@ -188,13 +185,13 @@ final class MetadataGroup {
     };
   }
 
-  private static MetadataResult notCommitted(boolean isInDoubt, String reason) {
+  private static ServiceException notCommitted(boolean isInDoubt, String reason) {
     LOG.warn("metadata command not committed: reason={}", reason);
     if (isInDoubt) {
-      throw new ServiceException(
+      return new ServiceException(
           ErrorCode.NOT_COMMITTED, "the change may or may not have been applied: " + reason);
     }
-    throw new ServiceException(ErrorCode.NO_LEADER, reason + "; nothing was changed");
+    return new ServiceException(ErrorCode.NO_LEADER, reason + "; nothing was changed");
   }
 
   private ReplicationGroup.ProposalOutcome attempt(

@@ -6,7 +6,6 @@ import io.ottla.cluster.api.StoredState;
 import io.ottla.cluster.api.StoredState.StoredTopic;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.state.metadata.CleanupPolicy;
@@ -169,11 +168,7 @@ final class MetadataRecovery implements AutoCloseable {
     for (ClusterDataGroup group : members.dataGroups()) {
       Optional<Leadership> leader = group.leader();
       Optional<StoredState> state =
-          ServiceResult.of(
-                  () ->
-                      group.queryLeader(
-                          new DescribeStoredState(members.identity(), group.number())))
-              .toOptional();
+          group.tryQueryLeader(new DescribeStoredState(members.identity(), group.number()));
       // A broker that restarted in the meantime may have listed only some of its partitions.
       if (state.isEmpty() || !leader.equals(group.leader())) {
         return Optional.empty();

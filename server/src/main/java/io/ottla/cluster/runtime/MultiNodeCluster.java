@@ -18,14 +18,12 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
-import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Rollback;
 import io.ottla.state.partition.PartitionId;
@@ -104,11 +102,7 @@ final class MultiNodeCluster implements ClusterMode {
             .filter(committed -> committed.dataGroupCount() < members.identity().dataGroupCount())
             .isPresent()
         && hasLocalMetadataLeader()) {
-      var _ =
-          ServiceResult.of(
-              () ->
-                  cluster.submit(
-                      new MetadataCommand.SplitCells(members.identity()), COMMAND_TIMEOUT));
+      cluster.trySubmit(new MetadataCommand.SplitCells(members.identity()), COMMAND_TIMEOUT);
     }
   }
 
@@ -311,7 +305,7 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   @Override
-  public MetadataResult awaitVisible(MetadataCommand command, MetadataResult result) {
+  public void awaitVisible(MetadataCommand command) {
     if (command instanceof MetadataCommand.AlterTopic
         || command instanceof MetadataCommand.DeleteTopic
         || command instanceof MetadataCommand.ReplaceQueue
@@ -320,22 +314,18 @@ final class MultiNodeCluster implements ClusterMode {
       nodes.peers().queryAll(new RefreshView(cluster.id()));
     }
     // The view need not have an identity: a new cluster's limits are set before it has one.
-    ServiceResult<MetadataResult> confirmed =
-        ServiceResult.of(
-            () ->
-                LeaderRetry.call(
-                    cluster,
-                    () -> {
-                      if (!leaders.awaitCurrentView()) {
-                        throw new ServiceException(ErrorCode.NO_LEADER, "");
-                      }
-                      return result;
-                    }));
-    if (!(confirmed instanceof ServiceResult.Ok)) {
+    try {
+      LeaderRetry.run(
+          cluster,
+          () -> {
+            if (!leaders.awaitCurrentView()) {
+              throw new ServiceException(ErrorCode.NO_LEADER, "");
+            }
+          });
+    } catch (ServiceException e) {
       throw new ServiceException(
           ErrorCode.NOT_COMMITTED, "the change was committed, but is not visible on this node yet");
     }
-    return confirmed.orThrow();
   }
 
   @Override

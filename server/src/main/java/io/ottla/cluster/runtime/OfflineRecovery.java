@@ -13,9 +13,7 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.DeploymentLock;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClockExchange;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.state.datagroup.PartitionDirectories;
@@ -96,7 +94,8 @@ public final class OfflineRecovery implements AutoCloseable {
    * @param logDirectory the log directory of the cluster
    * @param directory the absolute path of the directory to adopt
    * @param execute false for a dry run
-   * @return the lines to print, or an error if the directory cannot be adopted
+   * @return the lines to print
+   * @throws ServiceException if the directory cannot be adopted
    */
   public List<String> adopt(String logDirectory, int brokerId, Path directory, boolean execute)
       throws IOException {
@@ -134,22 +133,16 @@ public final class OfflineRecovery implements AutoCloseable {
    * @param cluster the name of the cluster
    * @param source that broker, or empty for the one with the newest replica
    * @param execute false for a dry run
-   * @return the lines to print, or an error if the group cannot be recovered
+   * @return the lines to print
+   * @throws ServiceException if the group cannot be recovered
    */
   public List<String> recoverGroup(String cluster, int group, OptionalInt source, boolean execute)
       throws IOException {
-    Optional<ClusterFile> clusterFile = find(cluster);
-    if (clusterFile.isEmpty()) {
-      return clusterNotFound(cluster);
-    }
-    if (isMultiNode()) {
-      return multiNodeError();
-    }
-    if (group < 0 || group >= ClusterLayout.groups(clusterFile.get().identity()).size()) {
+    ClusterFile file = findRecoverable(cluster);
+    if (group < 0 || group >= ClusterLayout.groups(file.identity()).size()) {
       throw new ServiceException(ErrorCode.BROKER_FAILED, "group " + group + " does not exist");
     }
-    List<String> lines = recoverOne(clusterFile.get(), group, source, execute);
-    return withSummary(lines, execute);
+    return withSummary(recoverOne(file, group, source, execute), execute);
   }
 
   /**
@@ -159,41 +152,29 @@ public final class OfflineRecovery implements AutoCloseable {
    *
    * @param source the broker whose replicas are kept, or empty for the newest of each group
    * @param execute false for a dry run
-   * @return the lines to print, or an error if a group needs recovery but cannot be recovered. That
-   *     does not prevent the recovery of the other groups
+   * @return the lines to print
+   * @throws ServiceException if a group needs recovery but cannot be recovered. That does not
+   *     prevent the recovery of the other groups
    */
   public List<String> recoverAllGroups(String cluster, OptionalInt source, boolean execute)
       throws IOException {
-    Optional<ClusterFile> clusterFile = find(cluster);
-    if (clusterFile.isEmpty()) {
-      return clusterNotFound(cluster);
-    }
-    if (isMultiNode()) {
-      return multiNodeError();
-    }
+    ClusterFile file = findRecoverable(cluster);
     List<String> lines = new ArrayList<>();
-    Optional<Integer> unfinishedGroup =
-        GroupRecovery.unfinishedGroup(storage(clusterFile.get()), clusterFile.get());
+    Optional<Integer> unfinishedGroup = GroupRecovery.unfinishedGroup(storage(file), file);
     if (unfinishedGroup.isPresent()) {
-      ServiceResult<List<String>> result =
-          ServiceResult.of(
-              () -> recoverOne(clusterFile.get(), unfinishedGroup.get(), source, execute));
-      if (!(result instanceof ServiceResult.Ok<List<String>>(List<String> groupLines))
-          || !execute) {
-        List<String> output = result.orThrow();
-        return withSummary(output, execute);
+      lines.addAll(recoverOne(file, unfinishedGroup.get(), source, execute));
+      if (!execute) {
+        return withSummary(lines, execute);
       }
-      lines.addAll(groupLines);
     }
     boolean allRecoverable = true;
-    for (GroupSpec group : ClusterLayout.groups(clusterFile.get().identity())) {
-      switch (ServiceResult.of(() -> recoverIfNeeded(cluster, group.number(), source, execute))) {
-        case ServiceResult.Ok<List<String>>(List<String> groupLines) -> lines.addAll(groupLines);
-        case ServiceResult.Rejected<List<String>>(ServiceError error) -> {
-          allRecoverable = false;
-          lines.addAll(error.detail().lines().toList());
-          lines.add("  This group is left unchanged.");
-        }
+    for (GroupSpec group : ClusterLayout.groups(file.identity())) {
+      try {
+        lines.addAll(recoverIfNeeded(cluster, group.number(), source, execute));
+      } catch (ServiceException e) {
+        allRecoverable = false;
+        lines.addAll(e.error().detail().lines().toList());
+        lines.add("  This group is left unchanged.");
       }
     }
     if (!allRecoverable) {
@@ -280,18 +261,20 @@ public final class OfflineRecovery implements AutoCloseable {
   }
 
   /**
-   * Returns the error for a multi-node deployment, whose remote replicas would diverge from the
-   * recovered ones.
+   * Rejects a multi-node deployment, whose remote replicas would diverge from the recovered ones.
    */
-  private static List<String> multiNodeError() {
-    throw new ServiceException(
-        ErrorCode.BROKER_FAILED,
-        "these directories belong to a multi-node deployment, which is recovered while it runs:"
-            + " start this node, and see ./ottla node recover-cells --help");
-  }
-
-  private static List<String> clusterNotFound(String cluster) {
-    throw new ServiceException(ErrorCode.CLUSTER_NOT_FOUND, "no intact cluster named " + cluster);
+  private ClusterFile findRecoverable(String cluster) throws IOException {
+    Optional<ClusterFile> file = find(cluster);
+    if (file.isEmpty()) {
+      throw new ServiceException(ErrorCode.CLUSTER_NOT_FOUND, "no intact cluster named " + cluster);
+    }
+    if (isMultiNode()) {
+      throw new ServiceException(
+          ErrorCode.BROKER_FAILED,
+          "these directories belong to a multi-node deployment, which is recovered while it runs:"
+              + " start this node, and see ./ottla node recover-cells --help");
+    }
+    return file.get();
   }
 
   private Optional<ClusterFile> find(String cluster) throws IOException {

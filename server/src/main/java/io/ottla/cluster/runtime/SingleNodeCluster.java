@@ -13,7 +13,6 @@ import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
-import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.MetadataStateMachine;
 import io.ottla.state.metadata.Rollback;
 import io.ottla.state.partition.PartitionListener;
@@ -159,9 +158,7 @@ final class SingleNodeCluster implements ClusterMode {
   }
 
   @Override
-  public MetadataResult awaitVisible(MetadataCommand command, MetadataResult result) {
-    return result;
-  }
+  public void awaitVisible(MetadataCommand command) {}
 
   @Override
   public boolean isController() {

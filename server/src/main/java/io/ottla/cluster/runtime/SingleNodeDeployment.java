@@ -7,10 +7,8 @@ import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;
@@ -167,8 +165,7 @@ final class SingleNodeDeployment implements DeploymentMode {
                 Optional.of(ClusterFile.creating(identity, kafkaPort)));
         installRestoredCluster();
       } else if (!replicatedClusters().isEmpty()) {
-        notInstalled();
-        return;
+        throw notInstalled();
       } else {
         deployment.add(provisioner.create(identity, kafkaPort));
       }
@@ -189,24 +186,21 @@ final class SingleNodeDeployment implements DeploymentMode {
 
     @Override
     public void recordRestore(RestoreRecord record) {
-      deployment
-          .underProvisioningLock(
-              () -> {
-                Optional<String> objection = restores().validate(record);
-                if (objection.isPresent()) {
-                  return ServiceResult.rejected(ErrorCode.BACKUP_RUNNING, objection.get());
-                }
-                try {
-                  DeploymentFiles files = provisioner.deploymentFiles();
-                  files.setRestores(restores().with(record), files.restoredCluster());
-                  return ServiceResult.ok(Done.DONE);
-                } catch (IOException e) {
-                  return ServiceResult.rejected(
-                      ErrorCode.NOT_COMMITTED,
-                      "the status of the restore cannot be written: " + e.getMessage());
-                }
-              })
-          .orThrow();
+      deployment.withProvisioningLock(
+          () -> {
+            Optional<String> objection = restores().validate(record);
+            if (objection.isPresent()) {
+              throw new ServiceException(ErrorCode.BACKUP_RUNNING, objection.get());
+            }
+            try {
+              DeploymentFiles files = provisioner.deploymentFiles();
+              files.setRestores(restores().with(record), files.restoredCluster());
+            } catch (IOException e) {
+              throw new ServiceException(
+                  ErrorCode.NOT_COMMITTED,
+                  "the status of the restore cannot be written: " + e.getMessage());
+            }
+          });
     }
 
     @Override
@@ -226,8 +220,8 @@ final class SingleNodeDeployment implements DeploymentMode {
     public void setKafkaPort(Cluster cluster, int kafkaPort) {}
 
     @Override
-    public Optional<ServiceResult<Done>> delete(String name) {
-      return Optional.empty();
+    public boolean delete(String name) {
+      return false;
     }
 
     @Override
@@ -243,12 +237,12 @@ final class SingleNodeDeployment implements DeploymentMode {
               .filter(identity -> name.orElse(identity.name()).equals(identity.name()))
               .allMatch(identity -> deployment.snapshot().find(identity.clusterId()).isPresent());
       if (!areOpen) {
-        notInstalled();
+        throw notInstalled();
       }
     }
 
-    private static void notInstalled() {
-      throw new ServiceException(ErrorCode.NOT_READY, "a restored cluster is not installed yet");
+    private static ServiceException notInstalled() {
+      return new ServiceException(ErrorCode.NOT_READY, "a restored cluster is not installed yet");
     }
 
     @Override
@@ -258,17 +252,14 @@ final class SingleNodeDeployment implements DeploymentMode {
 
     @Override
     public void claim(TopicClaims.Claim claim) {
-      deployment
-          .underProvisioningLock(
-              () -> {
-                try {
-                  provisioner.deploymentFiles().claim(claim);
-                  return ServiceResult.ok(Done.DONE);
-                } catch (IOException e) {
-                  throw new UncheckedIOException("failed to record the names of new topics", e);
-                }
-              })
-          .orThrow();
+      deployment.withProvisioningLock(
+          () -> {
+            try {
+              provisioner.deploymentFiles().claim(claim);
+            } catch (IOException e) {
+              throw new UncheckedIOException("failed to record the names of new topics", e);
+            }
+          });
     }
 
     @Override

@@ -7,10 +7,8 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
@@ -50,7 +48,8 @@ public final class SplitMemoryCheck {
    * Checks a split of a multi-node cluster. Blocks while it queries the other nodes.
    *
    * @param factor the number of parts into which each cell would be split
-   * @return {@code ID_WINDOW_WOULD_SHRINK} if ids could be evicted, or the error of a failed query
+   * @throws ServiceException {@code ID_WINDOW_WOULD_SHRINK} if ids could be evicted, or the error
+   *     of a failed query
    */
   public static void check(Deployment deployment, Cluster cluster, int factor) {
     Nodes nodes = deployment.nodes().orElseThrow();
@@ -61,43 +60,28 @@ public final class SplitMemoryCheck {
             .map(cluster.locator()::nodeOf)
             .distinct()
             .toArray()) {
-      ServiceResult<ProposedLimits> response =
-          node == nodes.members().id()
-              ? ServiceResult.ok(query.execute(cluster.stateBudget()))
-              : ServiceResult.of(() -> nodes.peers().call(node, query));
-      switch (response) {
-        case ServiceResult.Ok<ProposedLimits>(var proposed) ->
-            proposed
-                .byCluster()
-                .forEach((id, limits) -> lowest.merge(id, limits, StateLimits::min));
-        case ServiceResult.Rejected<ProposedLimits>(var error) -> {
-          throw new ServiceException(
-              ErrorCode.NOT_ENOUGH_NODES,
-              "a split needs all of the cluster's nodes, but " + error.detail());
-        }
+      try {
+        ProposedLimits proposed =
+            node == nodes.members().id()
+                ? query.execute(cluster.stateBudget())
+                : nodes.peers().call(node, query);
+        proposed.byCluster().forEach((id, limits) -> lowest.merge(id, limits, StateLimits::min));
+      } catch (ServiceException e) {
+        throw new ServiceException(
+            ErrorCode.NOT_ENOUGH_NODES,
+            "a split needs all of the cluster's nodes, but " + e.error().detail());
       }
     }
-    ServiceResult<Done> result = ServiceResult.ok(Done.DONE);
     for (Cluster affected : deployment.onlineClusters()) {
       StateLimits lowered = lowest.get(affected.id());
       if (lowered != null) {
         for (DataGroup group : affected.dataGroups()) {
-          result =
-              result
-                  .then(
-                      _ ->
-                          ServiceResult.of(
-                              () ->
-                                  LeaderRetry.call(
-                                      affected,
-                                      () -> group.queryLeader(new LeaderQuery.ReportUsage()))))
-                  .then(
-                      usage ->
-                          ServiceResult.ofVoid(() -> checkUsage(affected.name(), usage, lowered)));
+          List<StateUsage> usage =
+              LeaderRetry.call(affected, () -> group.queryLeader(new LeaderQuery.ReportUsage()));
+          checkUsage(affected.name(), usage, lowered);
         }
       }
     }
-    result.orThrow();
   }
 
   private static void checkUsage(String cluster, List<StateUsage> usages, StateLimits lowered) {

@@ -1,11 +1,9 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.TopicClaims;
@@ -48,18 +46,14 @@ public final class TopicClaimer {
             && clusterNames().allMatch(cluster.name()::equals)
             && topics.values().stream().allMatch(Precedence.FIRST::equals)
             && topics.keySet().stream().noneMatch(registry.topicClaims().entries()::containsKey);
-    ServiceResult<Done> result = ServiceResult.ok(Done.DONE);
+
     if (!isImplied) {
       for (List<String> names :
           topics.keySet().stream().gather(Gatherers.windowFixed(MAX_NAMES_PER_CLAIM)).toList()) {
         var batch = names.stream().collect(Collectors.toMap(name -> name, topics::get));
-        result =
-            result
-                .then(_ -> ServiceResult.of(() -> plan(cluster, batch)))
-                .then(arg0 -> ServiceResult.ofVoid(() -> registry.claim(arg0)));
+        registry.claim(plan(cluster, batch));
       }
     }
-    result.orThrow();
   }
 
   /**

@@ -6,7 +6,6 @@ import io.ottla.cluster.scan.QueueFilters.CompiledRules;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
-import io.ottla.platform.result.Done;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
@@ -195,7 +194,7 @@ final class ScanPass {
             filters.usesValue(),
             decoded -> {
               examine(decoded.offset(), decoded);
-              return Done.DONE;
+              return true;
             });
         if (isDone()) {
           return;

@@ -1,13 +1,12 @@
 package io.ottla.cluster.directory.layout;
 
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Names;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
@@ -56,34 +55,29 @@ public final class LogDirectories {
   }
 
   /**
-   * Returns an error if {@code logDirectory} is malformed, or if its path contains a symbolic link
-   * or a file. Does not check for other problems, such as conflicts with existing clusters.
+   * Throws {@code INVALID_REQUEST} if {@code logDirectory} is malformed, or if its path contains a
+   * symbolic link or a file. Does not check for other problems, such as conflicts with existing
+   * clusters.
    */
   public void validate(String logDirectory) {
     if (logDirectory.startsWith("/")) {
-      ServiceResult.throwIfPresent(
-          invalid(
-              "must be a relative path, such as logs. It is created in the server's data directory,"
-                  + " which --data-dir selects"));
-      return;
+      throw invalid(
+          "must be a relative path, such as logs. It is created in the server's data directory,"
+              + " which --data-dir selects");
     }
     String[] segments = logDirectory.split("/", -1);
     if (segments.length > MAX_SEGMENTS) {
-      ServiceResult.throwIfPresent(invalid("has more than " + MAX_SEGMENTS + " segments"));
-      return;
+      throw invalid("has more than " + MAX_SEGMENTS + " segments");
     }
     for (String segment : segments) {
       if (!Names.isClusterName(segment)) {
-        ServiceResult.throwIfPresent(
-            invalid(
-                "must be a path within the data directory, such as logs or logs/main. Each of its"
-                    + " names starts with a letter or digit, and has at most 100 letters, digits,"
-                    + " dots, hyphens and underscores"));
-        return;
+        throw invalid(
+            "must be a path within the data directory, such as logs or logs/main. Each of its"
+                + " names starts with a letter or digit, and has at most 100 letters, digits,"
+                + " dots, hyphens and underscores");
       }
       if (RESERVED_NAME.matcher(segment).matches()) {
-        ServiceResult.throwIfPresent(invalid("must not contain the reserved name " + segment));
-        return;
+        throw invalid("must not contain the reserved name " + segment);
       }
     }
     for (Path dataDirectory : dataDirectories) {
@@ -91,20 +85,18 @@ public final class LogDirectories {
       for (String segment : segments) {
         path = path.resolve(segment);
         if (Files.isSymbolicLink(path)) {
-          ServiceResult.throwIfPresent(invalid("must not contain a symbolic link"));
-          return;
+          throw invalid("must not contain a symbolic link");
         }
         if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)
             && !Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
-          ServiceResult.throwIfPresent(invalid("contains a segment that is not a directory"));
-          return;
+          throw invalid("contains a segment that is not a directory");
         }
       }
     }
   }
 
-  private static Optional<ServiceError> invalid(String reason) {
-    return Optional.of(ServiceError.invalid("log_directory", "log_directory " + reason));
+  private static ServiceException invalid(String reason) {
+    return ServiceError.invalid("log_directory", "log_directory " + reason).exception();
   }
 
   /** Returns whether two log directories are equal or one contains the other. */

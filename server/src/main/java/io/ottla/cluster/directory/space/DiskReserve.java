@@ -52,7 +52,7 @@ public record DiskReserve(OptionalLong configuredBytes) {
     return Math.min(defaultBytes, space.totalBytes() / 100 * MAX_PERCENT);
   }
 
-  /** Returns a disk-full error if any data directory has less free space than its reserve. */
+  /** Throws {@code DISK_FULL} if any data directory has less free space than its reserve. */
   public void checkFreeSpace(Disk disk, List<Path> directories) {
     for (Path directory : directories) {
       try {
