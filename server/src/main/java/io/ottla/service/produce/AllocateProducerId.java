@@ -3,6 +3,7 @@ package io.ottla.service.produce;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
@@ -58,19 +59,12 @@ public final class AllocateProducerId {
    * Returns an id that has never been allocated in the cluster. Blocks if more ids must be
    * reserved.
    */
-  public Long allocate(String cluster) {
-    Long valueTmp0 = allocateNext(resolver.cluster(Optional.of(cluster)));
-    return bindToOwner(valueTmp0);
-  }
-
-  /** Operators may use any id, so they get plain ones, which no other principal may use. */
-  private long bindToOwner(long id) {
+  public long allocate(String clusterName) {
+    ServingCluster cluster = resolver.cluster(Optional.of(clusterName));
+    long id = blocksByCluster.computeIfAbsent(cluster, _ -> new IdBlock()).allocateNext(cluster);
+    // Operators may use any id, so they get plain ones, which no other principal may use.
     Permissions permissions = resolver.authorization().permissions();
     return permissions.allows(Action.OPERATE) ? id : OwnedProducerIds.bind(id, permissions.owner());
-  }
-
-  private Long allocateNext(ServingCluster cluster) {
-    return blocksByCluster.computeIfAbsent(cluster, _ -> new IdBlock()).allocateNext(cluster);
   }
 
   /**
@@ -83,7 +77,7 @@ public final class AllocateProducerId {
     private long endId;
     private @Nullable CompletableFuture<ServiceResult<Long>> pendingReservation;
 
-    private Long allocateNext(ServingCluster cluster) {
+    private long allocateNext(ServingCluster cluster) {
       while (true) {
         CompletableFuture<ServiceResult<Long>> reservation;
         boolean shouldReserve = false;
@@ -100,9 +94,7 @@ public final class AllocateProducerId {
         if (shouldReserve) {
           reserveBlock(cluster, reservation);
         }
-        if (reservation.join() instanceof ServiceResult.Rejected<Long> failure) {
-          return failure.orThrow();
-        }
+        reservation.join().orThrow();
       }
     }
 
@@ -110,14 +102,10 @@ public final class AllocateProducerId {
         ServingCluster cluster, CompletableFuture<ServiceResult<Long>> reservation) {
       ServiceResult<Long> result =
           ServiceResult.rejected(
-              ErrorCode.NOT_READY, "the cluster cannot allocate producer ids at the moment");
+              ServiceError.of(
+                  ErrorCode.NOT_READY, "the cluster cannot allocate producer ids at the moment"));
       try {
-        result =
-            ServiceResult.of(
-                    () ->
-                        cluster.submit(
-                            new MetadataCommand.AllocateProducerIds(BLOCK_SIZE), TIMEOUT))
-                .then(arg1 -> ServiceResult.of(() -> firstId(arg1)));
+        result = ServiceResult.of(() -> submitReservation(cluster));
       } finally {
         synchronized (this) {
           if (result instanceof ServiceResult.Ok<Long>(Long id)) {
@@ -131,8 +119,9 @@ public final class AllocateProducerId {
     }
   }
 
-  private static Long firstId(MetadataResult result) {
-    return switch (result) {
+  /** Returns the first id of a new block. */
+  private static long submitReservation(ServingCluster cluster) {
+    return switch (cluster.submit(new MetadataCommand.AllocateProducerIds(BLOCK_SIZE), TIMEOUT)) {
       case MetadataResult.ProducerIdsAllocated(long firstId) -> firstId;
       case MetadataResult.ProducerIdsExhausted() ->
           throw new ServiceException(

@@ -12,7 +12,7 @@ import io.ottla.cluster.append.PendingAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.datagroup.CommandResult;
@@ -137,7 +137,9 @@ public final class AppendBatches {
    * write to it.
    */
   public Topic writableTopic(ServingCluster cluster, String name) {
-    return requireWritable(resolver.topic(Optional.of(cluster.name()), name));
+    Topic topic = resolver.topic(Optional.of(cluster.name()), name).topic();
+    EventRules.validateTopic(topic);
+    return topic;
   }
 
   /**
@@ -146,22 +148,14 @@ public final class AppendBatches {
    */
   public Topic writableTopic(ServingCluster cluster, UUID id) {
     boolean isViewCurrent = cluster.canResolve(view -> view.topic(id).isPresent());
-    ServiceResult<Topic> notFound =
-        isViewCurrent
-            ? ServiceResult.rejected(
-                ErrorCode.TOPIC_NOT_FOUND, "topic with id " + id + " does not exist")
-            : ServiceResult.rejected(cluster.staleViewError());
-    Topic topic =
-        cluster
-            .view()
-            .topic(id)
-            .map(found -> ServiceResult.of(() -> writableTopic(cluster, found.name())))
-            .orElse(notFound)
-            .orThrow();
-    if (topic.id().equals(id)) {
-      return topic;
+    Optional<Topic> topic =
+        cluster.view().topic(id).map(found -> writableTopic(cluster, found.name()));
+    if (topic.isPresent() && topic.get().id().equals(id)) {
+      return topic.get();
     }
-    return notFound.orThrow();
+    throw isViewCurrent
+        ? new ServiceException(ErrorCode.TOPIC_NOT_FOUND, "topic with id " + id + " does not exist")
+        : cluster.staleViewError().exception();
   }
 
   /**
@@ -173,15 +167,6 @@ public final class AppendBatches {
     return producerId < 0
         || permissions.allows(Action.OPERATE)
         || OwnedProducerIds.belongsTo(producerId, permissions.owner());
-  }
-
-  private static Topic requireWritable(TopicRef topicRef) {
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(() -> EventRules.validateTopic(topicRef.topic()));
-    if (error.isPresent()) {
-      throw error.get().exception();
-    }
-    return topicRef.topic();
   }
 
   /**
@@ -209,16 +194,13 @@ public final class AppendBatches {
     BatchValidationResult result = BatchValidator.validate(bytes, rules);
     if (result instanceof BatchValidationResult.Valid valid && !valid.delays().isEmpty()) {
       Delay latest = Collections.max(valid.delays(), Comparator.comparingLong(Delay::dueMs));
-      Optional<ServiceError> error =
-          ServiceResult.errorOf(
-              () ->
-                  EventRules.validateDelay(
-                      topic, latest.dueMs() - cluster.clock().wallMs(), DueTime.HEADER));
-      if (error.isPresent()) {
+      try {
+        EventRules.validateDelay(topic, latest.dueMs() - cluster.clock().wallMs(), DueTime.HEADER);
+      } catch (ServiceException e) {
         return new BatchValidationResult.Invalid(
             BatchValidationResult.Reason.INVALID_DUE_TIME,
             List.of(latest.first()),
-            error.get().detail());
+            e.error().detail());
       }
     }
     return result instanceof BatchValidationResult.Valid valid
@@ -237,11 +219,11 @@ public final class AppendBatches {
     var validator =
         new ValueValidator(
             topicRef, resolver.authorization().owner(), metrics.rejections(), budget);
-    return switch (ServiceResult.of(() -> validator.validate(batch))) {
-      case ServiceResult.Ok<Optional<ByteBuffer>>(var rewritten) ->
-          rewritten.map(bytes -> validateRewritten(bytes, rules)).orElse(valid);
-      case ServiceResult.Rejected<Optional<ByteBuffer>>(ServiceError error) -> toInvalid(error);
-    };
+    try {
+      return validator.validate(batch).map(bytes -> validateRewritten(bytes, rules)).orElse(valid);
+    } catch (ServiceException e) {
+      return toInvalid(e.error());
+    }
   }
 
   /** A batch that has grown may exceed a limit. */

@@ -7,7 +7,7 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PendingAppend;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Appended;
 import io.ottla.state.datagroup.CommandResult.Duplicate;
@@ -128,28 +128,26 @@ final class AppendSender {
 
   private Optional<CommandResult> findDuplicate(int index) {
     PartitionId id = new PartitionId(topic.id(), appends.get(index).partition());
-    return switch (appends.get(index).dedupToken().orElse(null)) {
-      case IdDedupToken token ->
-          ServiceResult.of(
-                  () ->
-                      dataGroup(index)
-                          .queryLeader(
-                              new LeaderQuery.FindEventIds(
-                                  id, token.events(), 0, cluster.clock().millis())))
-              .toOptional()
-              .flatMap(found -> found.filter(ids -> !ids.duplicates().isEmpty()));
-      case SequenceDedupToken token ->
-          ServiceResult.of(
-                  () ->
-                      dataGroup(index)
-                          .queryLeader(
-                              new LeaderQuery.FindSequence(id, token.producer(), token.sequence())))
-              .toOptional()
-              .flatMap(LeaderQuery.SequenceLookup::progress)
-              .filter(progress -> !progress.mark().equals(token.before()))
-              .map(SequenceExists::new);
-      case null, default -> Optional.empty();
-    };
+    DataGroup group = dataGroup(index);
+    try {
+      return switch (appends.get(index).dedupToken().orElse(null)) {
+        case IdDedupToken token ->
+            group
+                .queryLeader(
+                    new LeaderQuery.FindEventIds(id, token.events(), 0, cluster.clock().millis()))
+                .filter(ids -> !ids.duplicates().isEmpty())
+                .map(CommandResult.class::cast);
+        case SequenceDedupToken token ->
+            group
+                .queryLeader(new LeaderQuery.FindSequence(id, token.producer(), token.sequence()))
+                .progress()
+                .filter(progress -> !progress.mark().equals(token.before()))
+                .map(SequenceExists::new);
+        case null, default -> Optional.empty();
+      };
+    } catch (ServiceException leaderUnavailable) {
+      return Optional.empty();
+    }
   }
 
   private List<@Nullable CommandResult> sendAll() {

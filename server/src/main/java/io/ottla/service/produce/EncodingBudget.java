@@ -39,13 +39,11 @@ public final class EncodingBudget {
     return isExhausted;
   }
 
-  /** Reserves memory for the event's encoded value, if any, and returns the event. Never blocks. */
-  public Event reserve(Event event) {
-    return reserveBeyond(0, event);
-  }
-
-  /** Like {@link #reserve}, for an event of which some bytes are already reserved. */
-  Event reserveBeyond(int reservedBytes, Event event) {
+  /**
+   * Reserves memory for the event's encoded key and value, beyond what is already reserved, and
+   * returns the event. Never blocks.
+   */
+  public Event reserveBeyond(int reservedBytes, Event event) {
     int bytes = event.encodedHeapBytes() - reservedBytes;
     totalBytes += bytes;
     if (totalBytes <= maxBytes && (bytes == 0 || memory.tryReserve(bytes))) {

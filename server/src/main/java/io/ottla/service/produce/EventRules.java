@@ -4,7 +4,7 @@ import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
@@ -19,7 +19,7 @@ import java.util.Optional;
 final class EventRules {
   private EventRules() {}
 
-  /** Returns an error if the topic is internal, since clients must not write to it. */
+  /** Rejects an internal topic, since clients must not write to it. */
   static void validateTopic(Topic topic) {
     if (topic.internal()) {
       throw ServiceError.of(
@@ -30,17 +30,11 @@ final class EventRules {
     }
   }
 
-  /**
-   * Validates an event against the topic's configuration. Returns the error, or empty if the event
-   * is valid.
-   */
+  /** Validates an event against the topic's configuration. */
   static void validateEvent(
       Topic topic, Event event, Optional<ProducerSequence> producer, GuardedClock clock) {
     if (event.id() != null && producer.isPresent()) {
-      throw ServiceError.invalid(
-              "id", "event ids cannot be combined with a sequence: send one or the other")
-          .notAppended()
-          .exception();
+      throw invalid("id", "event ids cannot be combined with a sequence: send one or the other");
     }
     TopicConfig config = topic.config();
     Integer partition = event.partition();
@@ -58,58 +52,45 @@ final class EventRules {
           .exception();
     }
     if (event.isValueOmitted() && config.compacted()) {
-      throw ServiceError.invalid(
-              "value",
-              "topic %s is compacted: send a value, or \"value\":null to delete the key"
-                  .formatted(topic.name()))
-          .notAppended()
-          .exception();
+      throw invalid(
+          "value",
+          "topic %s is compacted: send a value, or \"value\":null to delete the key"
+              .formatted(topic.name()));
     }
     validateSize(topic, event);
     if (event.timestampMs() >= 0) {
       TimestampRange timestamps = config.acceptedTimestamps(clock.wallClock());
       if (!timestamps.contains(event.timestampMs())) {
-        throw ServiceError.invalid("timestamp", timestamps.describeViolation(event.timestampMs()))
-            .notAppended()
-            .exception();
+        throw invalid("timestamp", timestamps.describeViolation(event.timestampMs()));
       }
     }
     validateDueTime(topic, event, clock);
   }
 
-  /** Returns an error if the event is too large for the topic, and otherwise empty. */
+  /** Rejects an event that is too large for the topic. */
   static void validateSize(Topic topic, Event event) {
     TopicConfig config = topic.config();
     long sizeBytes = event.sizeBytes();
     int limitBytes = Math.min(config.maxRecordBytes(), config.maxDecompressedBytes());
     if (sizeBytes > limitBytes) {
-      throw ServiceError.of(
-              ErrorCode.RECORD_TOO_LARGE,
-              "the event is %d bytes, but topic %s allows at most %d"
-                  .formatted(sizeBytes, topic.name(), limitBytes))
-          .notAppended()
-          .exception();
+      throw tooLarge(
+          "the event is %d bytes, but topic %s allows at most %d"
+              .formatted(sizeBytes, topic.name(), limitBytes));
     }
     int headerCount = event.headers().size() + (event.delayMs() > 0 ? 1 : 0);
     if (headerCount > DecodedSize.MAX_HEADERS) {
-      throw ServiceError.of(
-              ErrorCode.RECORD_TOO_LARGE,
-              "the event has %d headers, but at most %d are allowed"
-                  .formatted(headerCount, DecodedSize.MAX_HEADERS))
-          .notAppended()
-          .exception();
+      throw tooLarge(
+          "the event has %d headers, but at most %d are allowed"
+              .formatted(headerCount, DecodedSize.MAX_HEADERS));
     }
     if (sizeBytes > DecodedSize.MAX_HEADER_NAME_BYTES
         && event.headers().stream()
                 .mapToLong(header -> header.name().getBytes(StandardCharsets.UTF_8).length)
                 .sum()
             > DecodedSize.MAX_HEADER_NAME_BYTES) {
-      throw ServiceError.of(
-              ErrorCode.RECORD_TOO_LARGE,
-              "the names of the event's headers may have at most %d bytes in total"
-                  .formatted(DecodedSize.MAX_HEADER_NAME_BYTES))
-          .notAppended()
-          .exception();
+      throw tooLarge(
+          "the names of the event's headers may have at most %d bytes in total"
+              .formatted(DecodedSize.MAX_HEADER_NAME_BYTES));
     }
   }
 
@@ -120,7 +101,7 @@ final class EventRules {
     }
     long dueMs = DueTime.of(event.headers());
     if (dueMs == DueTime.MALFORMED) {
-      throw ServiceError.invalid("headers", DueTime.FORMAT_RULE).notAppended().exception();
+      throw invalid("headers", DueTime.FORMAT_RULE);
     }
     if (dueMs != DueTime.NONE) {
       validateDelay(topic, dueMs - clock.wallMs(), "due_at");
@@ -128,23 +109,32 @@ final class EventRules {
   }
 
   /**
-   * Returns an error if an event cannot be scheduled this far ahead, and otherwise empty.
+   * Rejects an event that cannot be scheduled this far ahead.
    *
    * @param delayMs the time until the event is due; negative if that time has passed
    * @param field the request field that the error refers to
    */
   static void validateDelay(Topic topic, long delayMs, String field) {
     if (delayMs > Event.MAX_DELAY_MS) {
-      throw ServiceError.invalid(
-              field,
-              "the event is due in %d ms, but the maximum delay is %d ms (30 days)"
-                  .formatted(delayMs, Event.MAX_DELAY_MS))
-          .notAppended()
-          .exception();
+      throw invalid(
+          field,
+          "the event is due in %d ms, but the maximum delay is %d ms (30 days)"
+              .formatted(delayMs, Event.MAX_DELAY_MS));
     }
-    ServiceResult.throwIfPresent(
-        ServiceResult.errorOf(() -> QueueConstraints.checkDelay(topic, /* ageMs= */ 0, delayMs))
-            .map(error -> error.inField(field).notAppended()));
+    try {
+      QueueConstraints.checkDelay(topic, /* ageMs= */ 0, delayMs);
+    } catch (ServiceException e) {
+      throw e.error().inField(field).notAppended().exception();
+    }
+  }
+
+  /** Returns the rejection of an event for one of its fields. */
+  static ServiceException invalid(String field, String detail) {
+    return ServiceError.invalid(field, detail).notAppended().exception();
+  }
+
+  private static ServiceException tooLarge(String detail) {
+    return ServiceError.of(ErrorCode.RECORD_TOO_LARGE, detail).notAppended().exception();
   }
 
   /**

@@ -8,7 +8,7 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committed;
@@ -163,22 +163,19 @@ final class IdDedupSender {
 
   /** Resolves the events whose ids a partition has. If it is unavailable, none of them is sent. */
   private void lookUp(int partition, List<PendingEvent> candidates, long deadlineNanos) {
-    ServiceResult<IdsChecked> result =
-        System.nanoTime() - deadlineNanos < 0
-            ? ServiceResult.of(
-                () -> LeaderRetry.call(topicRef.cluster(), () -> findIds(partition, candidates)))
-            : ServiceResult.of(() -> lookupFailed(partition));
-    switch (result) {
-      case ServiceResult.Ok<IdsChecked>(IdsChecked found) -> {
-        minDedupWindowMs = Math.min(minDedupWindowMs, found.windowMs());
-        found
-            .duplicates()
-            .forEach(
-                (index, original) -> resolveDuplicate(candidates.get(index), partition, original));
+    try {
+      if (System.nanoTime() - deadlineNanos >= 0) {
+        throw lookupFailed(partition);
       }
-      case ServiceResult.Rejected<IdsChecked>(ServiceError error) ->
-          candidates.forEach(
-              pending -> pending.partition.failure = new Failed(pending.partition.number, error));
+      IdsChecked found = LeaderRetry.call(topicRef.cluster(), () -> findIds(partition, candidates));
+      minDedupWindowMs = Math.min(minDedupWindowMs, found.windowMs());
+      found
+          .duplicates()
+          .forEach((i, stored) -> resolveDuplicate(candidates.get(i), partition, stored));
+    } catch (ServiceException e) {
+      for (PendingEvent pending : candidates) {
+        pending.partition.failure = new Failed(pending.partition.number, e.error().notAppended());
+      }
     }
   }
 
@@ -191,28 +188,22 @@ final class IdDedupSender {
             topic.partitions(),
             topicRef.cluster().clock().millis());
     DataGroup group = topicRef.cluster().dataGroup(topic, partition);
-    ServiceResult<Optional<IdsChecked>> response = ServiceResult.of(() -> group.queryLeader(query));
-    if (response.toOptional().filter(Optional::isEmpty).isPresent()) {
-      var fence = new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions());
-      response =
-          ServiceResult.ofVoid(() -> group.execute(List.of(fence)))
-              .then(_ -> ServiceResult.of(() -> group.queryLeader(query)));
+    Optional<IdsChecked> found = group.queryLeader(query);
+    if (found.isEmpty()) {
+      group.execute(
+          List.of(new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions())));
+      found = group.queryLeader(query);
     }
-    Optional<IdsChecked> found = response.mapError(ServiceError::notAppended).orThrow();
-    return found
-        .map(ServiceResult::ok)
-        .orElseGet(() -> ServiceResult.of(() -> lookupFailed(partition)))
-        .orThrow();
+    return found.orElseThrow(() -> lookupFailed(partition));
   }
 
-  private static IdsChecked lookupFailed(int partition) {
-    throw ServiceError.of(
+  private static ServiceException lookupFailed(int partition) {
+    return ServiceError.of(
             ErrorCode.NO_LEADER,
             "partition "
                 + partition
                 + " is unavailable, and may have these ids from before partitions were added")
         .retrySoon()
-        .notAppended()
         .exception();
   }
 

@@ -8,6 +8,7 @@ import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.TransactionEvents.TopicEvent;
@@ -79,35 +80,31 @@ public final class ProduceEvents {
    *     {@code may_be_appended} field indicates whether any event may have been appended
    */
   public ServiceResult<ProduceResult> produce(ProduceRequest request) {
-    long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
-    return switch (ServiceResult.of(() -> resolver.topic(request.cluster(), request.topic()))) {
-      case ServiceResult.Rejected<TopicRef>(ServiceError error) ->
-          ServiceResult.rejected(error.notAppended());
-      case ServiceResult.Ok<TopicRef>(TopicRef topicRef) ->
-          produce(topicRef, request, deadlineNanos);
-    };
+    return ServiceResult.of(() -> validateAndAppend(request));
   }
 
-  private ServiceResult<ProduceResult> produce(
-      TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
+  private ProduceResult validateAndAppend(ProduceRequest request) {
+    long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
+    TopicRef topicRef = writableTopic(request.cluster(), request.topic());
     Topic topic = topicRef.topic();
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(() -> EventRules.validateTopic(topic))
-            .or(() -> ServiceResult.errorOf(() -> validateEvents(topicRef, request)))
-            .or(
-                () ->
-                    ServiceResult.errorOf(
-                        () ->
-                            ProducerValidator.validate(
-                                resolver, topicRef.cluster(), request.producer())));
-    if (error.isPresent()) {
-      return ServiceResult.rejected(error.get());
+    validateEvents(topicRef, request);
+    ProducerValidator.validate(resolver, topicRef.cluster(), request.producer());
+    boolean needsSchemas =
+        topic.config().schemaValidation() != SchemaValidation.OFF || request.requiresSchemas();
+    ProduceRequest encoded = needsSchemas ? applySchema(topicRef, request) : request;
+    return encoded.hasIds()
+        ? appendWithIds(topicRef, encoded, deadlineNanos)
+        : append(topicRef, encoded, deadlineNanos);
+  }
+
+  private TopicRef writableTopic(Optional<String> cluster, String topic) {
+    try {
+      TopicRef topicRef = resolver.topic(cluster, topic);
+      EventRules.validateTopic(topicRef.topic());
+      return topicRef;
+    } catch (ServiceException e) {
+      throw e.error().notAppended().exception();
     }
-    return topic.config().schemaValidation() == SchemaValidation.OFF && !request.requiresSchemas()
-        ? ServiceResult.of(() -> produceValid(topicRef, request, deadlineNanos))
-        : ServiceResult.of(() -> applySchema(topicRef, request))
-            .then(
-                encoded -> ServiceResult.of(() -> produceValid(topicRef, encoded, deadlineNanos)));
   }
 
   private ProduceRequest applySchema(TopicRef topicRef, ProduceRequest request) {
@@ -122,25 +119,17 @@ public final class ProduceEvents {
         topicRef, resolver.authorization().owner(), metrics.rejections(), new SchemaBudget());
   }
 
-  private ProduceResult produceValid(
+  /** Returns the present partitioning, unless an earlier attempt has used another. */
+  private Partitioning choosePartitioning(
       TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
     Topic topic = topicRef.topic();
-    if (request.hasIds()) {
-      return produceWithIds(topicRef, request, deadlineNanos);
-    }
     if (request.producer().isEmpty() || topic.expansions().isEmpty()) {
-      var present = new Partitioning(topic.partitions(), /* isRecorded= */ false);
-      return append(topicRef, request, present, deadlineNanos);
+      return new Partitioning(topic.partitions(), /* isRecorded= */ false);
     }
     ProducerSequence producer = request.producer().get();
-    Partitioning partitioning =
-        new RetryPartitioning(
-                topicRef,
-                producer.keyFor(resolver.authorization().owner()),
-                producer.sequence(),
-                deadlineNanos)
-            .forBatch(count -> assignPartitions(topic, count, request));
-    return append(topicRef, request, partitioning, deadlineNanos);
+    var key = producer.keyFor(resolver.authorization().owner());
+    return new RetryPartitioning(topicRef, key, producer.sequence(), deadlineNanos)
+        .forBatch(count -> assignPartitions(topic, count, request));
   }
 
   /**
@@ -148,21 +137,23 @@ public final class ProduceEvents {
    * that do not read per-event results. The request may have no events.
    */
   public ServiceResult<ProduceResult> produceAll(ProduceRequest request) {
-    if (request.events().isEmpty()) {
-      return ServiceResult.of(() -> resolver.topic(request.cluster(), request.topic()))
-          .map(found -> new ProduceResult(found.cluster().name(), request.topic(), List.of()));
-    }
-    return produce(request)
-        .then(
-            result ->
-                result.allCommitted()
-                    ? ServiceResult.ok(result)
-                    : ServiceResult.rejected(result.error().orElseThrow().possiblyAppended()));
+    return ServiceResult.of(
+        () -> {
+          if (request.events().isEmpty()) {
+            TopicRef topicRef = resolver.topic(request.cluster(), request.topic());
+            return new ProduceResult(topicRef.cluster().name(), request.topic(), List.of());
+          }
+          ProduceResult result = validateAndAppend(request);
+          if (!result.allCommitted()) {
+            throw result.error().orElseThrow().possiblyAppended().exception();
+          }
+          return result;
+        });
   }
 
-  private ProduceResult append(
-      TopicRef topicRef, ProduceRequest request, Partitioning partitioning, long deadlineNanos) {
+  private ProduceResult append(TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
     Topic topic = topicRef.topic();
+    Partitioning partitioning = choosePartitioning(topicRef, request, deadlineNanos);
     PartitionedEvents partitioned =
         PartitionedEvents.of(
             request.events(),
@@ -179,14 +170,14 @@ public final class ProduceEvents {
         .build();
   }
 
-  private ProduceResult produceWithIds(
+  private ProduceResult appendWithIds(
       TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
     IdDedupSender sender = new IdDedupSender(topicRef, metrics, clock.millis());
     for (Event event : request.events()) {
       sender.add(event, partitioner.partition(topicRef.topic(), event, Optional.empty(), 0));
     }
     ProduceResult result = sender.send(deadlineNanos);
-    if (!result.events().stream().anyMatch(EventResult.Committed.class::isInstance)) {
+    if (result.events().stream().noneMatch(EventResult.Committed.class::isInstance)) {
       throw result.error().orElseThrow().exception();
     }
     return result;
@@ -195,14 +186,11 @@ public final class ProduceEvents {
   private static void validateEvents(TopicRef topicRef, ProduceRequest request) {
     List<Event> events = request.events();
     for (int i = 0; i < events.size(); i++) {
-      Event event = events.get(i);
-      Optional<ServiceError> error =
-          ServiceResult.errorOf(
-              () ->
-                  EventRules.validateEvent(
-                      topicRef.topic(), event, request.producer(), topicRef.cluster().clock()));
-      if (error.isPresent()) {
-        throw error.get().atIndex(i).exception();
+      try {
+        EventRules.validateEvent(
+            topicRef.topic(), events.get(i), request.producer(), topicRef.cluster().clock());
+      } catch (ServiceException e) {
+        throw e.error().atIndex(i).exception();
       }
     }
   }
@@ -277,11 +265,7 @@ public final class ProduceEvents {
       Optional<ProducerSequence> producer,
       Optional<String> idempotencyKey,
       MemoryReservation memory) {
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(() -> ProducerValidator.validate(resolver, cluster, producer));
-    if (error.isPresent()) {
-      throw error.get().exception();
-    }
+    ProducerValidator.validate(resolver, cluster, producer);
     return new TransactionEvents(resolver, cluster, metrics, partitioner, producer, idempotencyKey)
         .prepare(events, new EncodingBudget(memory), clock.millis());
   }
@@ -289,35 +273,20 @@ public final class ProduceEvents {
   /**
    * Opens a stream that appends a request body in chunks.
    *
-   * @return the stream, or an error. On error this call has appended nothing, but an earlier
-   *     attempt may have
+   * @throws ServiceException if the topic or the producer is rejected. This call has then appended
+   *     nothing, but an earlier attempt may have
    */
   public ProduceStream openStream(StreamRequest request) {
-    return switch (ServiceResult.of(() -> resolver.topic(request.cluster(), request.topic()))) {
-      case ServiceResult.Rejected<TopicRef>(ServiceError error) ->
-          throw error.notAppended().exception();
-      case ServiceResult.Ok<TopicRef>(TopicRef topicRef) -> {
-        Optional<ServiceError> error =
-            ServiceResult.errorOf(() -> EventRules.validateTopic(topicRef.topic()))
-                .or(
-                    () ->
-                        ServiceResult.errorOf(
-                            () ->
-                                ProducerValidator.validate(
-                                    resolver, topicRef.cluster(), request.producer())));
-        if (error.isPresent()) {
-          throw error.get().exception();
-        }
-        yield new TopicProduceStream(
-            topicRef,
-            request,
-            resolver.authorization().owner(),
-            partitioner,
-            clock,
-            metrics,
-            () -> newValidator(topicRef));
-      }
-    };
+    TopicRef topicRef = writableTopic(request.cluster(), request.topic());
+    ProducerValidator.validate(resolver, topicRef.cluster(), request.producer());
+    return new TopicProduceStream(
+        topicRef,
+        request,
+        resolver.authorization().owner(),
+        partitioner,
+        clock,
+        metrics,
+        () -> newValidator(topicRef));
   }
 
   /**

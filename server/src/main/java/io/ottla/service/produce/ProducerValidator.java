@@ -4,6 +4,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Producer;
 import java.util.Optional;
@@ -14,46 +15,38 @@ final class ProducerValidator {
   private ProducerValidator() {}
 
   /**
-   * Returns an error if a producer id is given but is unknown, has expired or has another owner.
-   * The error indicates whether an earlier attempt may have appended the events.
+   * Rejects a producer id that is unknown, has expired or has another owner. The error indicates
+   * whether an earlier attempt may have appended the events.
    */
   static void validate(
       TopicResolver resolver, ServingCluster cluster, Optional<ProducerSequence> producer) {
-    if (producer.isPresent() && producer.get().isRegistered()) {
-      validate(resolver, cluster, producer.get().producerId());
-    }
-  }
-
-  private static void validate(TopicResolver resolver, ServingCluster cluster, long producerId) {
-    ClusterView view = cluster.view();
-    if (view.producer(producerId).isPresent()) {
-      checkOwner(resolver, view.producer(producerId).get());
+    if (producer.isEmpty() || !producer.get().isRegistered()) {
       return;
     }
-    boolean isForeignId =
-        resolver
-            .clusterForClientId(producerId)
-            .filter(other -> other.id().equals(cluster.id()))
-            .isEmpty();
-    if (isForeignId) {
-      throw unknownProducer(cluster, producerId).exception();
+    long id = producer.get().producerId();
+    Optional<Producer> registered = cluster.view().producer(id);
+    checkOwner(resolver, registered.orElseGet(() -> findAfterReadBarrier(resolver, cluster, id)));
+  }
+
+  private static Producer findAfterReadBarrier(
+      TopicResolver resolver, ServingCluster cluster, long id) {
+    if (resolver
+        .clusterForClientId(id)
+        .filter(other -> other.id().equals(cluster.id()))
+        .isEmpty()) {
+      throw unknownProducer(cluster, id);
     }
     if (!cluster.awaitCurrentView()) {
       throw cluster.staleViewError().notAppended().exception();
     }
-    // Check again after the read barrier, since the first view may have been stale.
-    ClusterView currentView = cluster.view();
-    if (currentView.producer(producerId).isPresent()) {
-      checkOwner(resolver, currentView.producer(producerId).get());
-      return;
+    ClusterView view = cluster.view();
+    if (view.producer(id).isEmpty() && view.wasEverRegistered(id)) {
+      throw ServiceError.of(
+              ErrorCode.PRODUCER_EXPIRED, "producer " + id + " has expired or was deleted")
+          .possiblyAppended()
+          .exception();
     }
-    throw (currentView.wasEverRegistered(producerId)
-            ? ServiceError.of(
-                    ErrorCode.PRODUCER_EXPIRED,
-                    "producer " + producerId + " has expired or was deleted")
-                .possiblyAppended()
-            : unknownProducer(cluster, producerId))
-        .exception();
+    return view.producer(id).orElseThrow(() -> unknownProducer(cluster, id));
   }
 
   private static void checkOwner(TopicResolver resolver, Producer producer) {
@@ -67,15 +60,13 @@ final class ProducerValidator {
     }
   }
 
-  private static ServiceError unknownProducer(ServingCluster cluster, long producerId) {
+  private static ServiceException unknownProducer(ServingCluster cluster, long id) {
     return ServiceError.of(
             ErrorCode.UNKNOWN_PRODUCER,
-            "producer "
-                + producerId
-                + " does not exist in cluster "
-                + cluster.name()
-                + "; register a producer first")
+            "producer %s does not exist in cluster %s; register a producer first"
+                .formatted(id, cluster.name()))
         .inField("producer_id")
-        .notAppended();
+        .notAppended()
+        .exception();
   }
 }

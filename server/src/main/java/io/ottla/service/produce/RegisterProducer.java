@@ -1,6 +1,5 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -33,14 +32,8 @@ public final class RegisterProducer {
       throw ServiceError.invalid("name", "name must have 1 to 249 printable characters")
           .exception();
     }
-    ServingCluster servingCluster = resolver.cluster(cluster);
-    return register(servingCluster, name);
-  }
-
-  private Producer register(ServingCluster cluster, String name) {
-    MetadataResult result =
-        cluster.submit(
-            new MetadataCommand.RegisterProducer(name, resolver.authorization().owner()), TIMEOUT);
+    var command = new MetadataCommand.RegisterProducer(name, resolver.authorization().owner());
+    MetadataResult result = resolver.cluster(cluster).submit(command, TIMEOUT);
     if (!(result instanceof MetadataResult.ProducerRegistered(Producer producer))) {
       throw new ServiceException(ErrorCode.NOT_READY, "the cluster is not ready");
     }

@@ -7,7 +7,7 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
@@ -67,23 +67,19 @@ record RetryPartitioning(
   private Partitioning findIn(IntStream partitions) {
     int presentCount = topicRef.topic().partitions();
     for (int partition : partitions.toArray()) {
-      ServiceResult<Optional<SequenceProgress>> lookup =
-          ServiceResult.of(() -> findWithRetries(partition));
-      if (lookup.toOptional().filter(Optional::isEmpty).isEmpty()) {
-        Optional<SequenceProgress> found = lookup.orThrow();
-        Integer count = found.orElseThrow().partitionCount();
-        return count <= presentCount
-            ? new Partitioning(count, /* isRecorded= */ true)
-            : unavailable(partition); // this node has not seen the newest partitions
+      if (System.nanoTime() - deadlineNanos >= 0) {
+        throw unavailable(partition);
+      }
+      Optional<SequenceProgress> found =
+          LeaderRetry.call(topicRef.cluster(), () -> find(partition));
+      if (found.isPresent()) {
+        if (found.get().partitionCount() > presentCount) {
+          throw unavailable(partition); // this node has not seen the newest partitions
+        }
+        return new Partitioning(found.get().partitionCount(), /* isRecorded= */ true);
       }
     }
     return new Partitioning(presentCount, /* isRecorded= */ false);
-  }
-
-  private Optional<SequenceProgress> findWithRetries(int partition) {
-    return System.nanoTime() - deadlineNanos < 0
-        ? LeaderRetry.call(topicRef.cluster(), () -> find(partition))
-        : unavailable(partition);
   }
 
   private Optional<SequenceProgress> find(int partition) {
@@ -91,23 +87,29 @@ record RetryPartitioning(
     var query =
         new LeaderQuery.FindSequence(new PartitionId(topic.id(), partition), producer, sequence);
     DataGroup group = topicRef.cluster().dataGroup(topic, partition);
-    ServiceResult<SequenceLookup> response = ServiceResult.of(() -> group.queryLeader(query));
-    if (response.toOptional().filter(found -> !isFenced(found)).isPresent()) {
-      var fence = new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions());
-      response =
-          ServiceResult.ofVoid(() -> group.execute(List.of(fence)))
-              .then(_ -> ServiceResult.of(() -> group.queryLeader(query)));
+    try {
+      SequenceLookup found = group.queryLeader(query);
+      if (!isFenced(found)) {
+        group.execute(
+            List.of(
+                new DataCommand.FencePartitionCount(topic.id(), partition, topic.partitions())));
+        found = group.queryLeader(query);
+      }
+      if (!isFenced(found)) {
+        throw unavailable(partition);
+      }
+      return found.progress();
+    } catch (ServiceException e) {
+      throw e.error().notAppended().exception();
     }
-    SequenceLookup found = response.mapError(ServiceError::notAppended).orThrow();
-    return isFenced(found) ? found.progress() : unavailable(partition);
   }
 
   private boolean isFenced(SequenceLookup found) {
     return found.fence() >= topicRef.topic().partitions();
   }
 
-  private static <T> T unavailable(int partition) {
-    throw ServiceError.of(
+  private static ServiceException unavailable(int partition) {
+    return ServiceError.of(
             ErrorCode.NO_LEADER,
             "partition "
                 + partition

@@ -6,7 +6,6 @@ import io.ottla.content.schema.ParsedSchema;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaRegistry;
 import java.util.HashSet;
@@ -73,12 +72,11 @@ public final class SchemaBudget {
           .retrySoon()
           .exception();
     }
-    ServiceResult<ParsedSchema> parsed =
-        ServiceResult.of(() -> lookup.acquire(registry, schema, valueBytes));
+    countedIds.add(schema.id());
+    ParsedSchema parsed = lookup.acquire(registry, schema, valueBytes);
     if (isNew) {
-      countedIds.add(schema.id());
-      batchBytes += parsed.toOptional().map(ParsedSchema::weightBytes).orElse(0);
+      batchBytes += parsed.weightBytes();
     }
-    return parsed.orThrow();
+    return parsed;
   }
 }

@@ -1,10 +1,10 @@
 package io.ottla.service.produce;
 
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.function.IntFunction;
+import java.util.function.IntConsumer;
 import java.util.function.IntUnaryOperator;
 
 /**
@@ -19,18 +19,23 @@ final class SchemaOrder {
 
   private SchemaOrder() {}
 
-  /** Checks each index in {@code [0, count)} at most once. */
-  static Optional<Failure> firstFailure(
-      int count, IntUnaryOperator schemaIdAt, IntFunction<ServiceResult<?>> check) {
+  /**
+   * Checks each index in {@code [0, count)} at most once. A check fails with {@link
+   * ServiceException}.
+   */
+  static Optional<Failure> firstFailure(int count, IntUnaryOperator schemaIdAt, IntConsumer check) {
     long[] idsAndIndexes = new long[count];
     Arrays.setAll(idsAndIndexes, i -> ((long) schemaIdAt.applyAsInt(i) << Integer.SIZE) | i);
     Arrays.sort(idsAndIndexes);
     Failure first = null;
     for (long idAndIndex : idsAndIndexes) {
       int index = (int) idAndIndex;
-      if ((first == null || index < first.index())
-          && check.apply(index) instanceof ServiceResult.Rejected<?> rejected) {
-        first = new Failure(index, rejected.error());
+      if (first == null || index < first.index()) {
+        try {
+          check.accept(index);
+        } catch (ServiceException e) {
+          first = new Failure(index, e.error());
+        }
       }
     }
     return Optional.ofNullable(first);

@@ -6,7 +6,7 @@ import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.cluster.append.PartitionAppend.Condition;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
@@ -99,14 +99,8 @@ final class TopicProduceStream implements ProduceStream {
 
   @Override
   public Event validate(Event event) {
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(
-            () ->
-                EventRules.validateEvent(
-                    topicRef.topic(), event, request.producer(), topicRef.cluster().clock()));
-    if (error.isPresent()) {
-      throw error.get().exception();
-    }
+    EventRules.validateEvent(
+        topicRef.topic(), event, request.producer(), topicRef.cluster().clock());
     return event;
   }
 
@@ -145,26 +139,24 @@ final class TopicProduceStream implements ProduceStream {
       return appendWithIds(events);
     }
     long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
-    return choosePartitioning(deadlineNanos).or(() -> appendInOrder(events, deadlineNanos));
+    try {
+      choosePartitioning(deadlineNanos);
+    } catch (ServiceException e) {
+      return Optional.of(e.error());
+    }
+    return appendInOrder(events, deadlineNanos);
   }
 
   /** Looks for an earlier attempt, unless a partition has recorded this upload's partitioning. */
-  private Optional<ServiceError> choosePartitioning(long deadlineNanos) {
-    if (request.producer().isEmpty() || partitioning.isRecorded()) {
-      return Optional.empty();
+  private void choosePartitioning(long deadlineNanos) {
+    if (request.producer().isPresent() && !partitioning.isRecorded()) {
+      refreshTopic();
+      ProducerSequence producer = request.producer().get();
+      partitioning =
+          new RetryPartitioning(
+                  topicRef, producer.keyFor(caller), producer.sequence(), deadlineNanos)
+              .forUpload();
     }
-    refreshTopic();
-    ProducerSequence producer = request.producer().get();
-    var lookup =
-        new RetryPartitioning(
-            topicRef, producer.keyFor(caller), producer.sequence(), deadlineNanos);
-    return switch (ServiceResult.of(() -> lookup.forUpload())) {
-      case ServiceResult.Rejected<Partitioning>(ServiceError error) -> Optional.of(error);
-      case ServiceResult.Ok<Partitioning>(Partitioning found) -> {
-        partitioning = found;
-        yield Optional.empty();
-      }
-    };
   }
 
   private Optional<ServiceError> appendInOrder(List<NumberedEvent> events, long deadlineNanos) {

@@ -25,7 +25,7 @@ public record ValidPrefix<T>(
     return events.size() + skipped.size();
   }
 
-  /** Returns all events, or the error with the index of its event. */
+  /** Returns all events, or throws the error with the index of its event. */
   List<T> requireAll() {
     if (error.isPresent()) {
       throw error.get().atIndex(length()).exception();

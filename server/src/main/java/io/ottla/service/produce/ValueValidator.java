@@ -10,10 +10,10 @@ import io.ottla.content.schema.QuickValidation;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
 import io.ottla.platform.memory.FairPermits;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.SchemaOrder.Failure;
@@ -39,6 +39,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -163,22 +164,20 @@ final class ValueValidator {
     SortedMap<Integer, ServiceError> skipped = new TreeMap<>();
     Optional<Failure> failure = Optional.empty();
     for (Part part : Part.values()) {
-      IntFunction<ServiceResult<?>> check =
+      IntConsumer check =
           i -> {
             if (skipped.containsKey(i)) {
-              return ServiceResult.ok(Done.DONE);
+              return;
             }
-            ServiceResult<Event> result =
-                ServiceResult.of(
-                    () ->
-                        validatorAt.apply(i).preparePart(part, prepared.get(i), barrier, encoding));
-            if (result instanceof ServiceResult.Rejected<Event>(ServiceError error)
-                && skipped.size() < maxSkipped
-                && isCausedByEvent(error)) {
-              skipped.put(i, error);
-              return ServiceResult.ok(Done.DONE);
+            try {
+              prepared.set(
+                  i, validatorAt.apply(i).preparePart(part, prepared.get(i), barrier, encoding));
+            } catch (ServiceException e) {
+              if (skipped.size() >= maxSkipped || !isCausedByEvent(e.error())) {
+                throw e;
+              }
+              skipped.put(i, e.error());
             }
-            return result.map(event -> prepared.set(i, event));
           };
       Optional<Failure> earlier = failure;
       failure =
@@ -208,12 +207,7 @@ final class ValueValidator {
       return event;
     }
     Event encoded =
-        confirmRejection(
-            barrier,
-            () ->
-                part == Part.KEY
-                    ? ServiceResult.of(() -> checkKey(event))
-                    : ServiceResult.of(() -> checkValue(event)));
+        confirmRejection(barrier, () -> part == Part.KEY ? checkKey(event) : checkValue(event));
     return encoding.reserveBeyond(event.encodedHeapBytes(), encoded);
   }
 
@@ -240,30 +234,29 @@ final class ValueValidator {
    */
   Optional<ByteBuffer> validate(RecordBatch batch) {
     refresh();
-    var result =
-        ServiceResult.of(
-            () ->
-                confirmRejection(
-                    ref.cluster()::awaitCurrentView, () -> ServiceResult.of(() -> check(batch))));
-    if (result instanceof ServiceResult.Rejected<?> rejected) {
-      recordViolation("kafka", rejected.error());
+    try {
+      return confirmRejection(ref.cluster()::awaitCurrentView, () -> check(batch));
+    } catch (ServiceException e) {
+      recordViolation("kafka", e.error());
+      throw e;
     }
-    return result.orThrow();
   }
 
-  private <T> T confirmRejection(Supplier<Boolean> barrier, Supplier<ServiceResult<T>> check) {
-    ServiceResult<T> result = check.get();
-    if (!(result instanceof ServiceResult.Rejected<T>(ServiceError error))
-        || error.code().retriable()) {
-      return result.orThrow();
+  private <T> T confirmRejection(Supplier<Boolean> barrier, Supplier<T> check) {
+    try {
+      return check.get();
+    } catch (ServiceException e) {
+      if (e.code().retriable()) {
+        throw e;
+      }
+      if (!barrier.get()) {
+        throw ref.cluster().staleViewError().notAppended().exception();
+      }
+      if (!refresh()) {
+        throw e;
+      }
+      return check.get();
     }
-    if (!barrier.get()) {
-      throw ref.cluster().staleViewError().notAppended().exception();
-    }
-    if (refresh()) {
-      return check.get().orThrow();
-    }
-    return result.orThrow();
   }
 
   private void recordViolation(String protocol, ServiceError error) {
@@ -276,11 +269,14 @@ final class ValueValidator {
     ByteBuffer key = event.key();
     Event.Encoding encoding = event.encoding();
     boolean hasSchemaId = encoding.keySchemaId() != Event.NO_SCHEMA;
+    if (key == null && hasSchemaId) {
+      throw EventRules.invalid("key_schema_id", "key_schema_id requires a key");
+    }
     if (key == null) {
-      return hasSchemaId ? invalid("key_schema_id", "key_schema_id requires a key") : event;
+      return event;
     }
     if (!hasSchemaId && !validatesKeys && encoding.isKeyJson()) {
-      return invalid(
+      throw EventRules.invalid(
           "key",
           "write the key as a string, such as \"42\". Any other key requires key_schema_id, or a"
               + " framed topic with the subject "
@@ -302,12 +298,10 @@ final class ValueValidator {
    * A key that lacks Protobuf's message indexes stays as it is, because its producer has chosen the
    * partition by its bytes.
    */
-  private Storage checkStoredKey(ByteBuffer key) {
-    return validatesKeys ? checkFramed(Part.KEY, key) : Storage.UNCHANGED;
-  }
-
-  private static <T> T invalid(String field, String detail) {
-    throw ServiceError.invalid(field, detail).notAppended().exception();
+  private void checkStoredKey(ByteBuffer key) {
+    if (validatesKeys) {
+      checkFramed(Part.KEY, key);
+    }
   }
 
   private Event checkValue(Event event) {
@@ -319,7 +313,7 @@ final class ValueValidator {
     // JSON never starts with the magic byte.
     boolean needsEncoding = mayEncode && value != null && WireFormat.schemaId(value).isEmpty();
     if (hasSchemaId && !needsEncoding) {
-      return invalid(
+      throw EventRules.invalid(
           "schema_id",
           "schema_id requires a JSON value, and a topic without schema_validation=plain");
     }
@@ -327,11 +321,12 @@ final class ValueValidator {
       return event;
     }
     if (needsEncoding) {
-      Selected schema = select(Part.VALUE, schemaId);
-      return encode(schema, event, value);
+      Selected version = select(Part.VALUE, schemaId);
+      byte[] framed =
+          convert(version, value, schema -> WireFormat.frame(version.id(), schema.fromJson(value)));
+      return checkSize(event.withEncodedValue(ByteBuffer.wrap(framed)));
     }
-    Storage storage = checkStored(value);
-    return storage == Storage.UNCHANGED
+    return checkStored(value) == Storage.UNCHANGED
         ? event
         : checkSize(event.withEncodedValue(WireFormat.withFirstMessageIndex(value)));
   }
@@ -353,14 +348,14 @@ final class ValueValidator {
       if (incomplete.isEmpty()) {
         return Optional.empty();
       }
-      return uncompressedBytes(batch) <= RecordBatch.MAX_BYTES
-          ? addMessageIndexes(batch, incomplete)
-          : violation(
-              Part.VALUE,
-              "a batch without Protobuf's message indexes is limited to 4 MiB uncompressed",
-              "");
+      if (uncompressedBytes(batch) > RecordBatch.MAX_BYTES) {
+        throw violation(
+            Part.VALUE,
+            "a batch without Protobuf's message indexes is limited to 4 MiB uncompressed");
+      }
+      return addMessageIndexes(batch, incomplete);
     } catch (CorruptBatchException e) {
-      return violation(Part.VALUE, "the batch cannot be read: " + e.getMessage(), "");
+      throw violation(Part.VALUE, "the batch cannot be read: " + e.getMessage());
     }
   }
 
@@ -408,16 +403,11 @@ final class ValueValidator {
     return SchemaOrder.firstFailure(
             keyFailure.map(Failure::index).orElse(count),
             i -> WireFormat.schemaId(values.apply(i)).orElse(Event.NO_SCHEMA),
-            i -> {
-              ServiceResult<Storage> result =
-                  tombstones.get(i)
-                      ? ServiceResult.ok(Storage.UNCHANGED)
-                      : ServiceResult.of(() -> checkStored(values.apply(i)));
-              if (result instanceof ServiceResult.Ok<Storage>(Storage storage)) {
-                incomplete.set(first + i, storage == Storage.WITH_MESSAGE_INDEX);
-              }
-              return result;
-            })
+            i ->
+                incomplete.set(
+                    first + i,
+                    !tombstones.get(i)
+                        && checkStored(values.apply(i)) == Storage.WITH_MESSAGE_INDEX))
         .or(() -> keyFailure);
   }
 
@@ -428,10 +418,7 @@ final class ValueValidator {
             keys.apply(i)
                 .map(key -> WireFormat.schemaId(key).orElse(Event.NO_SCHEMA))
                 .orElse(Event.NO_SCHEMA),
-        i ->
-            keys.apply(i)
-                .map(arg0 -> ServiceResult.of(() -> checkStoredKey(arg0)))
-                .orElse(ServiceResult.ok(Storage.UNCHANGED)));
+        i -> keys.apply(i).ifPresent(this::checkStoredKey));
   }
 
   private Optional<ByteBuffer> addMessageIndexes(RecordBatch batch, BitSet incomplete)
@@ -448,8 +435,7 @@ final class ValueValidator {
                 ? WireFormat.withFirstMessageIndex(records.value())
                 : record.value();
         if (!builder.hasSpaceFor(record.key(), value, record.headers())) {
-          return violation(
-              Part.VALUE, "the batch is too large to add Protobuf's message indexes", "");
+          throw violation(Part.VALUE, "the batch is too large to add Protobuf's message indexes");
         }
         builder.append(record.timestampMs(), record.key(), value, record.headers());
       }
@@ -463,15 +449,12 @@ final class ValueValidator {
 
   /** Validates a value that the client has encoded. */
   private Storage checkStored(ByteBuffer value) {
-
     return switch (mode) {
       case OFF -> Storage.UNCHANGED;
       case PLAIN -> {
         if (ValueDecoder.isFramed(value)) {
-          yield violation(
-              Part.VALUE,
-              "the value starts with a schema id, but the topic requires plain JSON",
-              "");
+          throw violation(
+              Part.VALUE, "the value starts with a schema id, but the topic requires plain JSON");
         }
         Selected version = select(Part.VALUE, Event.NO_SCHEMA);
         yield convert(version, value, schema -> checkPlain(schema, value));
@@ -481,14 +464,15 @@ final class ValueValidator {
   }
 
   private Storage checkFramed(Part part, ByteBuffer bytes) {
-    if (ValueDecoder.isFramed(bytes)) {
-      Selected version = select(part, WireFormat.schemaId(bytes).orElseThrow());
-      return convert(version, bytes, schema -> checkPayload(schema, bytes));
+    if (!ValueDecoder.isFramed(bytes)) {
+      throw violation(
+          part,
+          "the "
+              + part.text()
+              + " does not start with a schema id: use a schema registry serializer");
     }
-    return violation(
-        part,
-        "the " + part.text() + " does not start with a schema id: use a schema registry serializer",
-        "");
+    Selected version = select(part, WireFormat.schemaId(bytes).orElseThrow());
+    return convert(version, bytes, schema -> checkPayload(schema, bytes));
   }
 
   /** Returns the schema with the given id, or the subject's latest for {@link Event#NO_SCHEMA}. */
@@ -496,33 +480,31 @@ final class ValueValidator {
     if (selected != null && selected.part() == part && selected.requestedId() == requestedId) {
       return selected;
     }
-    Integer id = resolveId(part, requestedId);
+    int id = resolveId(part, requestedId);
     selected = new Selected(part, requestedId, registry.schema(id).orElseThrow());
     return selected;
   }
 
-  private Integer resolveId(Part part, int requestedId) {
+  private int resolveId(Part part, int requestedId) {
     if (part == Part.KEY ? !validatesKeys : mode == SchemaValidation.OFF) {
-      return registry.schema(requestedId).isPresent()
-          ? requestedId
-          : violation(part, "schema " + requestedId + " is not registered", "");
+      if (registry.schema(requestedId).isEmpty()) {
+        throw violation(part, "schema " + requestedId + " is not registered");
+      }
+      return requestedId;
     }
     String name =
         part == Part.KEY ? Topic.keySubject(ref.topic().name()) : ref.topic().valueSubject();
+    var subject = registry.subject(name);
     if (requestedId == Event.NO_SCHEMA) {
-      return registry
-          .subject(name)
+      return subject
           .latest()
-          .map(version -> ServiceResult.ok(version.schemaId()))
-          .orElseGet(
-              () ->
-                  ServiceResult.of(
-                      () -> violation(part, "subject " + name + " has no versions", "")))
-          .orThrow();
+          .orElseThrow(() -> violation(part, "subject " + name + " has no versions"))
+          .schemaId();
     }
-    return registry.subject(name).liveVersionOf(requestedId).isPresent()
-        ? requestedId
-        : violation(part, "subject " + name + " has no version with schema " + requestedId, "");
+    if (subject.liveVersionOf(requestedId).isEmpty()) {
+      throw violation(part, "subject " + name + " has no version with schema " + requestedId);
+    }
+    return requestedId;
   }
 
   private static Storage checkPlain(ParsedSchema schema, ByteBuffer value)
@@ -540,12 +522,6 @@ final class ValueValidator {
     }
     schema.validate(payload);
     return Storage.UNCHANGED;
-  }
-
-  private Event encode(Selected version, Event event, ByteBuffer json) {
-    byte[] framed =
-        convert(version, json, schema -> WireFormat.frame(version.id(), schema.fromJson(json)));
-    return checkSize(event.withEncodedValue(ByteBuffer.wrap(framed)));
   }
 
   /** A large value needs memory for its tree and for its result. */
@@ -574,46 +550,36 @@ final class ValueValidator {
 
   private <T> T convertThrottled(Selected version, int valueBytes, Conversion<T> conversion) {
     try {
-      return switch (ServiceResult.of(
-          () -> budget.acquire(registry, version.schema(), valueBytes))) {
-        case ServiceResult.Ok<ParsedSchema>(ParsedSchema schema) -> conversion.apply(schema);
-        case ServiceResult.Rejected<ParsedSchema>(ServiceError error) -> {
-          if (error.code() != ErrorCode.INVALID_SCHEMA) {
-            throw error.notAppended().exception();
-          }
-          yield violation(version.part(), error.detail(), "");
-        }
-      };
+      return conversion.apply(budget.acquire(registry, version.schema(), valueBytes));
+    } catch (ServiceException e) {
+      throw e.code() == ErrorCode.INVALID_SCHEMA
+          ? violation(version.part(), e.error().detail())
+          : e.error().notAppended().exception();
     } catch (SchemaViolationException e) {
-      return violation(version, e);
+      String detail =
+          "the %s does not match schema %s: %s"
+              .formatted(version.part().text(), version.id(), e.getMessage());
+      throw violation(version.part(), detail, e.pointer());
     } finally {
       budget.throttle().release();
     }
   }
 
   private Event checkSize(Event encoded) {
-    Optional<ServiceError> tooLarge =
-        ServiceResult.errorOf(() -> EventRules.validateSize(ref.topic(), encoded));
-    if (tooLarge.isPresent()) {
-      throw tooLarge.get().withContext("after encoding").exception();
+    try {
+      EventRules.validateSize(ref.topic(), encoded);
+      return encoded;
+    } catch (ServiceException e) {
+      throw e.error().withContext("after encoding").exception();
     }
-    return encoded;
   }
 
-  private static <T> T violation(Selected version, SchemaViolationException cause) {
-    return violation(
-        version.part(),
-        "the "
-            + version.part().text()
-            + " does not match schema "
-            + version.id()
-            + ": "
-            + cause.getMessage(),
-        cause.pointer());
+  private static ServiceException violation(Part part, String detail) {
+    return violation(part, detail, /* pointer= */ "");
   }
 
-  private static <T> T violation(Part part, String detail, String pointer) {
-    throw ServiceError.of(ErrorCode.SCHEMA_VIOLATION, detail)
+  private static ServiceException violation(Part part, String detail, String pointer) {
+    return ServiceError.of(ErrorCode.SCHEMA_VIOLATION, detail)
         .inField(part.text())
         .with(new ErrorDetail.Pointer(pointer))
         .notAppended()

@@ -73,7 +73,7 @@ final class FakeProduceStream implements ProduceStream {
     for (int i = 0; encodedValue != null && i < events.size(); i++) {
       Event encoded = events.get(i).event().withEncodedValue(encodedValue);
       try {
-        budget.reserve(encoded);
+        budget.reserveBeyond(0, encoded);
       } catch (ServiceException e) {
         return new ValidPrefix<>(events.subList(0, i), Optional.of(e.error()));
       }

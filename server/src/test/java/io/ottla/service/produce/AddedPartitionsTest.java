@@ -11,7 +11,6 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committed;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
@@ -54,15 +53,11 @@ class AddedPartitionsTest {
       ProduceStream delayedUpload = produce.openStream(upload);
       var delayedRequest = new IdDedupSender(before, produce.metrics(), 1);
       EVENTS.forEach(event -> delayedRequest.add(event.event(), 0));
-
-      var _ =
-          ServiceResult.of(
-              () ->
-                  before
-                      .cluster()
-                      .submit(
-                          new AlterTopic(before.topic().id(), before.topic().config(), 2),
-                          HangTimeout.DURATION));
+      before
+          .cluster()
+          .submit(
+              new AlterTopic(before.topic().id(), before.topic().config(), 2),
+              HangTimeout.DURATION);
       ProduceStream retry = produce.openStream(upload);
       assertThat(retry.append(EVENTS)).isEmpty();
 

@@ -9,7 +9,6 @@ import io.ottla.cluster.append.Event;
 import io.ottla.cluster.append.ScriptedGroup;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
@@ -297,7 +296,7 @@ class ProduceStreamTest {
     ProduceStream stream = open(Optional.empty());
     byte[] large = new byte[1001];
 
-    assertThat(ServiceResult.of(() -> stream.validate(event("x", 1))).toOptional()).isPresent();
+    stream.validate(event("x", 1));
     assertThat(
             errorOf(
                     () ->

@@ -10,7 +10,7 @@ import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.append.ScriptedGroup;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.replication.api.ReplicationGroup;
@@ -112,9 +112,9 @@ final class ScriptedCluster implements FakeServingCluster, TopicResolver, AutoCl
   public TopicRef topic(Optional<String> cluster, String topic) {
     return view()
         .topic(topic)
-        .<ServiceResult<TopicRef>>map(found -> ServiceResult.ok(new TopicRef(this, found)))
-        .orElse(ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "unknown topic " + topic))
-        .orThrow();
+        .map(found -> new TopicRef(this, found))
+        .orElseThrow(
+            () -> new ServiceException(ErrorCode.TOPIC_NOT_FOUND, "unknown topic " + topic));
   }
 
   @Override

@@ -175,10 +175,7 @@ class ValueValidatorTest {
             TestSchemas.addVersion(2, "JSON", "{'anyOf':[{'pattern':'^a{900}$'}]}")));
     String valid = '"' + "a".repeat(900) + '"';
     var registry = leader.view().schemas();
-    ParsedSchema schema =
-        ServiceResult.of(() -> CompiledSchemas.get(registry, registry.schema(2).orElseThrow()))
-            .toOptional()
-            .orElseThrow();
+    ParsedSchema schema = CompiledSchemas.get(registry, registry.schema(2).orElseThrow());
 
     assertThatThrownBy(() -> QuickValidation.attempt(() -> schema.fromJson(UTF_8.encode(valid))))
         .isInstanceOf(QuickValidation.AbandonedException.class);
@@ -195,13 +192,13 @@ class ValueValidatorTest {
     var concurrent = new EncodingBudget(new MemoryReservation(pool));
     var ample = new EncodingBudget(MemoryReservation.unbounded());
 
-    assertThat(ServiceResult.of(() -> scarce.reserve(large)).toOptional()).isPresent();
-    assertThat(errorOf(ServiceResult.of(() -> concurrent.reserve(large))).code())
+    scarce.reserveBeyond(0, large);
+    assertThat(errorOf(ServiceResult.of(() -> concurrent.reserveBeyond(0, large))).code())
         .isEqualTo(ErrorCode.OVERLOADED);
     for (int i = 0; i < 31; i++) {
-      assertThat(ServiceResult.of(() -> ample.reserve(large)).toOptional()).isPresent();
+      ample.reserveBeyond(0, large);
     }
-    assertThat(errorOf(ServiceResult.of(() -> ample.reserve(large))).code())
+    assertThat(errorOf(ServiceResult.of(() -> ample.reserveBeyond(0, large))).code())
         .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
   }
 
@@ -214,7 +211,9 @@ class ValueValidatorTest {
     memory.setBodyBytes(5000);
     assertThat(memory.tryReserve(4000)).isTrue();
 
-    assertThat(errorOf(ServiceResult.of(() -> new EncodingBudget(memory).reserve(event))).code())
+    assertThat(
+            errorOf(ServiceResult.of(() -> new EncodingBudget(memory).reserveBeyond(0, event)))
+                .code())
         .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
   }
 
@@ -318,7 +317,7 @@ class ValueValidatorTest {
   }
 
   private ServiceResult<Event> prepare(Event event) {
-    return ServiceResult.of(() -> prepareAll(List.of(event)).requireAll()).map(List::getFirst);
+    return ServiceResult.of(() -> prepareAll(List.of(event)).requireAll().getFirst());
   }
 
   private ValidPrefix<Event> prepareAll(List<Event> events) {

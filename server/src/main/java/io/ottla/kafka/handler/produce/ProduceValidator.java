@@ -11,6 +11,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.AppendBatches.Batch;
 import io.ottla.service.produce.SchemaBudget;
+import io.ottla.service.transaction.KafkaTransactions;
 import io.ottla.service.transaction.KafkaTransactions.WritePermit;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -61,7 +62,7 @@ final class ProduceValidator {
 
   /** The topic being validated, or the error that applies to all of its partitions. */
   private ServiceResult<Topic> currentTopic =
-      ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "no topic was specified");
+      ServiceResult.rejected(ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "no topic was specified"));
 
   ProduceValidator(Call<ProduceRequestData> call) {
     this.call = call;
@@ -189,32 +190,29 @@ final class ProduceValidator {
       return new ProduceValidation.Rejected(
           Errors.INVALID_TXN_STATE, "a transactional batch requires a transactional id");
     }
+    var producer = new ProducerKey(header.producerId(), header.producerEpoch());
     ServiceResult<WritePermit> permitResult =
         writePermits.computeIfAbsent(
-            new GroupWriter(
-                dataGroup, new ProducerKey(header.producerId(), header.producerEpoch())),
-            writer ->
-                ServiceResult.of(
-                    () ->
-                        call.services()
-                            .kafkaTransactions(call.permissions())
-                            .acquireWritePermit(
-                                broker.cluster(),
-                                transactionalId,
-                                writer.producer(),
-                                dataGroup,
-                                version >= IMPLICIT_BEGIN_VERSION)));
+            new GroupWriter(dataGroup, producer),
+            writer -> ServiceResult.of(() -> acquirePermit(transactionalId, writer)));
     Errors error =
         TransactionErrors.ofWrite(
             permitResult, Errors.NOT_ENOUGH_REPLICAS, version >= ABORTABLE_VERSION);
     return error == Errors.NONE
-            && permitResult instanceof ServiceResult.Ok<WritePermit>(WritePermit permit)
-        ? new ProduceValidation.Valid(batch.inTransaction(permit.transactionNumber()))
+        ? new ProduceValidation.Valid(
+            batch.inTransaction(permitResult.orThrow().transactionNumber()))
         : new ProduceValidation.Rejected(
             error,
             error.message(),
             List.of(),
             Optional.of(dataGroup).filter(_ -> error == Errors.NOT_ENOUGH_REPLICAS));
+  }
+
+  private WritePermit acquirePermit(String transactionalId, GroupWriter writer) {
+    KafkaTransactions service = call.services().kafkaTransactions(call.permissions());
+    boolean mayBegin = version >= IMPLICIT_BEGIN_VERSION;
+    return service.acquireWritePermit(
+        broker.cluster(), transactionalId, writer.producer(), writer.dataGroup(), mayBegin);
   }
 
   private static Errors errorOf(Reason reason) {

@@ -16,7 +16,6 @@ import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.TestServices;
 import io.ottla.service.admin.Clusters;
@@ -253,13 +252,5 @@ class IdempotentProducerFaultTest {
         }
       }
     }
-  }
-
-  private static <T> T unwrap(ServiceResult<T> result) {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> failure ->
-          throw new AssertionError("request failed: " + failure);
-    };
   }
 }

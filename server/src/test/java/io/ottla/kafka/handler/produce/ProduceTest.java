@@ -9,7 +9,6 @@ import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.ClientRecords;
 import io.ottla.kafka.wire.TestRequestBudgets;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.Erasures;
@@ -325,9 +324,7 @@ class ProduceTest {
     assertThat(error(topic, copy(batch))).isEqualTo(Errors.NONE);
     var request =
         new Erasures.ErasureRequest(Optional.empty(), "erased", List.of(key), false, false);
-    assertThat(
-            ServiceResult.of(() -> new Erasures(broker.deployment()).start(request)).toOptional())
-        .isPresent();
+    new Erasures(broker.deployment()).start(request);
     await().until(() -> broker.cluster().view().erasures().runningIn(topic.id()).isEmpty());
 
     assertThat(send(9, topic, batch).baseOffset()).isZero();
@@ -340,13 +337,10 @@ class ProduceTest {
   void duplicateReturnsOriginalLogAppendTime() throws Exception {
     Topic topic = createTopic("timed");
     TopicConfig appendTimeConfig = topic.config().withTimestampType(TimestampType.LOG_APPEND_TIME);
-    ServiceResult.of(
-        () ->
-            broker
-                .cluster()
-                .submit(
-                    new MetadataCommand.AlterTopic(topic.id(), appendTimeConfig, 1),
-                    HangTimeout.DURATION));
+    broker
+        .cluster()
+        .submit(
+            new MetadataCommand.AlterTopic(topic.id(), appendTimeConfig, 1), HangTimeout.DURATION);
     Awaitility.await()
         .until(
             () ->
@@ -477,14 +471,12 @@ class ProduceTest {
   void compactedTopicReportsEachRecordWithoutKey() throws Exception {
     Topic topic = createTopic("keys");
     TopicConfig config = topic.config();
-    ServiceResult.of(
-        () ->
-            broker
-                .cluster()
-                .submit(
-                    new MetadataCommand.AlterTopic(
-                        topic.id(), config.withCleanupPolicy(CleanupPolicy.COMPACT), 1),
-                    HangTimeout.DURATION));
+    broker
+        .cluster()
+        .submit(
+            new MetadataCommand.AlterTopic(
+                topic.id(), config.withCleanupPolicy(CleanupPolicy.COMPACT), 1),
+            HangTimeout.DURATION);
     byte[] bytes = {1};
 
     PartitionProduceResponse response =
@@ -566,15 +558,10 @@ class ProduceTest {
   void producerIdsAreUniqueAndTransactionsRequireTimeout() throws Exception {
     long first = initProducerId();
     assertThat(initProducerId()).isGreaterThan(first);
-    ServiceResult<?> registered =
-        ServiceResult.of(
-            () ->
-                broker
-                    .cluster()
-                    .submit(
-                        new MetadataCommand.RegisterProducer("http", Owner.ANONYMOUS),
-                        HangTimeout.DURATION));
-    assertThat(registered).isInstanceOf(ServiceResult.Ok.class);
+    broker
+        .cluster()
+        .submit(
+            new MetadataCommand.RegisterProducer("http", Owner.ANONYMOUS), HangTimeout.DURATION);
     assertThat(broker.cluster().view().producers())
         .as("id after the reserved block")
         .isNotEmpty()
