@@ -6,6 +6,7 @@ import io.ottla.cluster.api.LeaderQuery.TransactionReport;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.state.transaction.TransactionalId;
@@ -46,17 +47,16 @@ public record DescribeTransactions(TopicResolver resolver) {
    * Returns the open transactions, oldest first. Includes a transaction if the principal may see
    * its id or at least one of its topics.
    *
-   * @return the transactions, or the error if a data group has a leader that fails the call
+   * @throws ServiceException if a data group has a leader that fails the call
    */
   public List<TransactionDescription> list(ServingCluster cluster) {
     List<TransactionReport> reports = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
-      switch (ServiceResult.of(() -> group.queryLeader(new ReportTransactions(false)))) {
-        case ServiceResult.Ok<TransactionReport>(var report) -> reports.add(report);
-        case ServiceResult.Rejected<TransactionReport>(var error) -> {
-          if (error.code() != ErrorCode.NO_LEADER) {
-            throw error.exception();
-          }
+      try {
+        reports.add(group.queryLeader(new ReportTransactions(false)));
+      } catch (ServiceException e) {
+        if (e.code() != ErrorCode.NO_LEADER) {
+          throw e;
         }
       }
     }

@@ -5,14 +5,13 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
-import io.ottla.state.datagroup.DataGroupTransactions;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionCommand.DeleteIds;
 import io.ottla.state.transaction.TransactionCommand.RequestConfirmation;
@@ -47,24 +46,15 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   public TransactionOutcome initProducer(
       ServingCluster cluster, String transactionalId, InitProducer step) {
     TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
-    return initProducer(coordinator, transactionalId, step);
-  }
-
-  private static TransactionOutcome initProducer(
-      TransactionCoordinator coordinator, String transactionalId, InitProducer step) {
-    ServiceResult<TransactionOutcome> result =
-        ServiceResult.of(() -> coordinator.submitStep(transactionalId, step));
-    if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome applied)) {
-      var _ = awaitDelivery(coordinator, applied);
-    }
-    return result.orThrow();
+    TransactionOutcome outcome = coordinator.submitStep(transactionalId, step);
+    var _ = awaitDelivery(coordinator, outcome);
+    return outcome;
   }
 
   /** Adds data groups as participants of the producer's transaction. */
   public TransactionOutcome addParticipants(
       ServingCluster cluster, String transactionalId, AddParticipants step) {
-    TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
-    return coordinator.submitStep(transactionalId, step);
+    return authorizedCoordinator(cluster, transactionalId).submitStep(transactionalId, step);
   }
 
   /**
@@ -74,11 +64,6 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
   public TransactionOutcome endTransaction(
       ServingCluster cluster, String transactionalId, EndTxn step) {
     TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
-    return endTransaction(coordinator, transactionalId, step);
-  }
-
-  private static TransactionOutcome endTransaction(
-      TransactionCoordinator coordinator, String transactionalId, EndTxn step) {
     TransactionOutcome outcome = coordinator.submitStep(transactionalId, step);
     return awaitDelivery(coordinator, outcome)
         ? outcome
@@ -124,38 +109,29 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
     TransactionCoordinator coordinator = authorizedCoordinator(cluster, transactionalId);
     WritePermit permit =
         addParticipantIfNeeded(cluster, coordinator, transactionalId, producer, group, mayBegin);
-    return confirmIfNeeded(cluster, transactionalId, producer, group, permit);
-  }
-
-  /**
-   * Has the coordinator confirm the transaction to a participant that may have evicted its fence.
-   * Until the confirmation arrives, the participant rejects the write with a retriable error.
-   */
-  private WritePermit confirmIfNeeded(
-      ServingCluster cluster,
-      String transactionalId,
-      ProducerKey producer,
-      int group,
-      WritePermit permit) {
     long number = permit.transactionNumber();
-    boolean isNeeded =
+    boolean mayHaveEvictedFence =
         permit.result() == TransactionResult.DONE
-            && cluster
-                .dataGroup(group)
-                .localLeader()
-                .map(leader -> leader.transactions().openTransactions())
+            && openTransactions(cluster, group)
                 .filter(open -> open.needsConfirmation(producer.producerId(), number))
                 .isPresent();
-    if (!isNeeded) {
+    if (!mayHaveEvictedFence) {
       return permit;
     }
-    TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
-    ServiceResult<TransactionOutcome> result =
-        ServiceResult.of(
-            () -> coordinator.submit(new RequestConfirmation(transactionalId, number, group)));
-    coordinator.deliverOutbox(Set.of(group), System.nanoTime() + DELIVERY_TIMEOUT.toNanos());
-    TransactionOutcome outcome = result.orThrow();
-    return new WritePermit(outcome.result(), number);
+    // Until its coordinator confirms the transaction, the group rejects the write as retriable.
+    try {
+      var confirmation = new RequestConfirmation(transactionalId, number, group);
+      return new WritePermit(coordinator.submit(confirmation).result(), number);
+    } finally {
+      coordinator.deliverOutbox(Set.of(group), System.nanoTime() + DELIVERY_TIMEOUT.toNanos());
+    }
+  }
+
+  private static Optional<OpenTransactions> openTransactions(ServingCluster cluster, int group) {
+    return cluster
+        .dataGroup(group)
+        .localLeader()
+        .map(leader -> leader.transactions().openTransactions());
   }
 
   private WritePermit addParticipantIfNeeded(
@@ -166,11 +142,7 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
       int group,
       boolean mayBegin) {
     Optional<OpenTransaction> open =
-        cluster
-            .dataGroup(group)
-            .localLeader()
-            .flatMap(
-                leader -> leader.transactions().openTransactions().find(producer.producerId()));
+        openTransactions(cluster, group).flatMap(all -> all.find(producer.producerId()));
     // The group knows only producer ids, whereas the permission is for the transactional id.
     VerifiedProducers verified = coordinators.verifiedProducers();
     if (open.isPresent()
@@ -178,14 +150,11 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
         && verified.contains(cluster.id(), producer.producerId(), transactionalId)) {
       return new WritePermit(TransactionResult.DONE, open.get().transactionNumber());
     }
-    ServiceResult<WritePermit> result =
-        ServiceResult.of(
-            () -> requestPermit(coordinator, transactionalId, producer, group, mayBegin));
-    if (result instanceof ServiceResult.Ok<WritePermit>(WritePermit permit)
-        && permit.result() == TransactionResult.DONE) {
+    WritePermit permit = requestPermit(coordinator, transactionalId, producer, group, mayBegin);
+    if (permit.result() == TransactionResult.DONE) {
       verified.add(cluster.id(), producer.producerId(), transactionalId);
     }
-    return result.orThrow();
+    return permit;
   }
 
   private WritePermit requestPermit(
@@ -213,26 +182,16 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
     var audit =
         AuditedOperation.begin(OperationType.TRANSACTION_ABORT, transactionalId).in(cluster.name());
     TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
-    audit.run(
-        () -> {
-          TransactionOutcome outcome =
-              LeaderRetry.call(cluster, () -> forceAbort(coordinator, transactionalId));
-          awaitAbort(coordinator, transactionalId, outcome);
-        });
+    audit.run(() -> LeaderRetry.run(cluster, () -> forceAbort(coordinator, transactionalId)));
   }
 
-  private static TransactionOutcome forceAbort(
-      TransactionCoordinator coordinator, String transactionalId) {
-    DataGroupTransactions state = coordinator.state();
-    Optional<TransactionalId> id = state.table().find(transactionalId);
-    return id.isPresent()
-        ? coordinator.submitStep(
-            transactionalId, new ForceAbort(id.get().transactionNumber(), false))
-        : new TransactionOutcome(TransactionResult.NOT_OPEN);
-  }
-
-  private static void awaitAbort(
-      TransactionCoordinator coordinator, String transactionalId, TransactionOutcome outcome) {
+  private static void forceAbort(TransactionCoordinator coordinator, String transactionalId) {
+    Optional<TransactionalId> id = coordinator.state().table().find(transactionalId);
+    TransactionOutcome outcome =
+        id.isPresent()
+            ? coordinator.submitStep(
+                transactionalId, new ForceAbort(id.get().transactionNumber(), false))
+            : new TransactionOutcome(TransactionResult.NOT_OPEN);
     var _ = awaitDelivery(coordinator, outcome);
     if (outcome.result() != TransactionResult.DONE) {
       throw new ServiceException(
@@ -263,19 +222,18 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
       ServingCluster cluster, String name, boolean isPrefix, long minIdleMs) {
     long beforeMs = minIdleMs == 0 ? Long.MAX_VALUE : cluster.clock().millis() - minIdleMs;
     var command = new DeleteIds(name, isPrefix, beforeMs);
-    Optional<ServiceError> failure = Optional.empty();
+    ServiceException failure = null;
     boolean anyDeleted = false;
     for (TransactionCoordinator coordinator : coordinatorsOf(cluster, command)) {
-      switch (ServiceResult.of(
-          () -> LeaderRetry.call(cluster, () -> coordinator.submit(command)))) {
-        case ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome) ->
-            anyDeleted |= outcome.result() == TransactionResult.DONE;
-        case ServiceResult.Rejected<TransactionOutcome>(ServiceError error) ->
-            failure = Optional.of(error);
+      try {
+        TransactionOutcome outcome = LeaderRetry.call(cluster, () -> coordinator.submit(command));
+        anyDeleted |= outcome.result() == TransactionResult.DONE;
+      } catch (ServiceException e) {
+        failure = e;
       }
     }
-    if (failure.isPresent()) {
-      throw failure.get().exception();
+    if (failure != null) {
+      throw failure;
     }
     if (!anyDeleted) {
       throw new ServiceException(

@@ -29,7 +29,7 @@ import java.util.stream.Collectors;
  */
 record LeaseInput(QueuePartition partition, ByteBuffer ackEntry, String fingerprint, Owner owner)
     implements TransactionInput {
-  /** Returns the input, or an error unless the leases are from one partition of the queue. */
+  /** Returns the input. Rejects leases that are not from one partition of the queue. */
   static LeaseInput of(ServedQueue queue, List<Lease> leases, Owner owner) {
     long partitionHash = leases.getFirst().partitionHash();
     QueuePartition partition =

@@ -7,14 +7,13 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitOffsets.PlannedCommit;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
-import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.state.datagroup.DataGroupTransactions;
 import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.decision.Decision;
@@ -40,7 +39,7 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
   private static final int MAX_BYTES_PER_CHAR = 6;
 
   /**
-   * Returns the input, or the error of planning the commit.
+   * Plans the commit, and returns it as an input.
    *
    * @throws IllegalArgumentException if the commit specifies neither a cursor nor explicit offsets
    */
@@ -63,8 +62,7 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
           case CommitRequest.Position _ ->
               throw new IllegalArgumentException("a commit by position cannot be deduplicated");
         };
-    PlannedCommit plan = commit.plan(commitRequest);
-    return new OffsetInput(plan, offsets);
+    return new OffsetInput(commit.plan(commitRequest), offsets);
   }
 
   @Override
@@ -100,25 +98,9 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
             + (long) offsets.length() * MAX_BYTES_PER_CHAR;
     if (transaction.sizeBytes() + commitBytes > AccumulatorLimits.MAX_APPEND_BYTES
         || commitBytes > CoordinatorRuntime.MAX_RECORD_BYTES) {
-      return TransactionInput.tooLarge();
+      throw TransactionInput.tooLarge();
     }
-    ServiceResult<GrantedValue<CoordinatorOutcome>> result =
-        ServiceResult.of(() -> coordinator.state())
-            .then(
-                state ->
-                    ServiceResult.of(
-                        () -> proposeToGroupCoordinator(coordinator, state, transaction)));
-    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
-        && error.code() == ErrorCode.COORDINATOR_CHANGED) {
-      throw error.possiblyAppended().exception();
-    }
-    return result.orThrow().value();
-  }
-
-  private GrantedValue<CoordinatorOutcome> proposeToGroupCoordinator(
-      TransactionCoordinator coordinator,
-      DataGroupTransactions state,
-      CommitTransaction transaction) {
+    DataGroupTransactions state = coordinator.state();
     if (usesAutoCommit(coordinator, plan.consumerRef())) {
       throw ServiceError.invalid(
               "consumer_id",
@@ -131,8 +113,15 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
     if (exceeded.isPresent()) {
       throw cluster().reject(exceeded.get()).retrySoon().exception();
     }
-    return plan.runtime()
-        .decideWithTransaction(transaction, context -> decideCommit(state, transaction, context));
+    try {
+      return plan.runtime()
+          .decideWithTransaction(transaction, context -> decideCommit(state, transaction, context))
+          .value();
+    } catch (ServiceException e) {
+      throw e.code() == ErrorCode.COORDINATOR_CHANGED
+          ? e.error().possiblyAppended().exception()
+          : e;
+    }
   }
 
   private static boolean usesAutoCommit(TransactionCoordinator coordinator, ConsumerRef consumer) {

@@ -84,7 +84,7 @@ record OrphanedTransactions(ServingCluster cluster) {
    * an empty entry, so that no step that was observed earlier is still partially applied.
    */
   private static boolean awaitOutbox(DataGroup group) {
-    if (!(ServiceResult.ofVoid(() -> group.execute(List.of())) instanceof ServiceResult.Ok)) {
+    if (!group.accumulator().submitAndAwait(List.of()).equals(CommandResult.DONE)) {
       return false;
     }
     long deadlineNanos = System.nanoTime() + DELIVERY_TIMEOUT.toNanos();

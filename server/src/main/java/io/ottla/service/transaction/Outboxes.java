@@ -73,17 +73,12 @@ public record Outboxes(ServingCluster cluster, List<Integer> groups) {
   /**
    * Returns the newest part of each group that has ever enqueued one. Blocks.
    *
-   * @return {@code NO_LEADER} if a group is unavailable
+   * @throws ServiceException {@code NO_LEADER} if a group is unavailable
    */
   public Map<Integer, PartSequence> lastParts() {
     Map<Integer, PartSequence> parts = new HashMap<>();
     for (int group : groups) {
-      switch (ServiceResult.of(() -> reportOf(group))) {
-        case ServiceResult.Ok<TransactionReport>(var report) -> parts.put(group, report.lastPart());
-        case ServiceResult.Rejected<TransactionReport>(var error) -> {
-          throw error.exception();
-        }
-      }
+      parts.put(group, reportOf(group).lastPart());
     }
     parts.values().removeIf(PartSequence.NONE::equals);
     return parts;

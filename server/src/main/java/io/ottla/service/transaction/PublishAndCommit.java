@@ -126,14 +126,12 @@ public final class PublishAndCommit {
    * they are readable or the request's timeout elapses.
    */
   public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
+    String topic = request.events().getFirst().topic();
     return ServiceResult.of(
-            () -> resolver.topic(request.cluster(), request.events().getFirst().topic()))
-        .then(
-            topicRef ->
-                ServiceResult.of(
-                    () ->
-                        execute(
-                            request, new NoInput(topicRef.cluster(), request.coordinatorName()))));
+        () -> {
+          ServingCluster cluster = resolver.topic(request.cluster(), topic).cluster();
+          return execute(request, new NoInput(cluster, request.coordinatorName()));
+        });
   }
 
   /**
@@ -144,8 +142,8 @@ public final class PublishAndCommit {
    */
   public ServiceResult<CommittedTransaction> accept(
       TransactionRequest request, ServedQueue queue, List<Lease> leases) {
-    return ServiceResult.of(() -> LeaseInput.of(queue, leases, resolver.authorization().owner()))
-        .then(input -> ServiceResult.of(() -> execute(request, input)));
+    Owner owner = resolver.authorization().owner();
+    return ServiceResult.of(() -> execute(request, LeaseInput.of(queue, leases, owner)));
   }
 
   /**
@@ -156,8 +154,7 @@ public final class PublishAndCommit {
    */
   public ServiceResult<CommittedTransaction> commit(
       TransactionRequest request, CommitRequest.ByConsumer commitRequest) {
-    return ServiceResult.of(() -> OffsetInput.of(commit, commitRequest))
-        .then(input -> ServiceResult.of(() -> execute(request, input)));
+    return ServiceResult.of(() -> execute(request, OffsetInput.of(commit, commitRequest)));
   }
 
   private CommittedTransaction execute(TransactionRequest request, TransactionInput input) {
@@ -252,13 +249,16 @@ public final class PublishAndCommit {
    * time, because a split may move partitions.
    */
   private CommittedTransaction attempt(PreparedTransaction prepared) {
-    ServiceResult<CommittedTransaction> result =
-        ServiceResult.of(() -> prepared.events().buildParts(resolver.authorization().owner()))
-            .then(parts -> ServiceResult.of(() -> commitParts(prepared, parts)));
-    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      return findEarlierCommit(prepared, error);
+    try {
+      List<TransactionPart> parts = prepared.events().buildParts(prepared.owner());
+      TransactionCoordinator coordinator = prepared.input().selectCoordinator(coordinators, parts);
+      CommitTransaction transaction = prepared.toCommand(parts);
+      checkAdmission(prepared.cluster(), coordinator, transaction);
+      return awaitDelivery(
+          prepared, coordinator, parts, prepared.input().propose(coordinator, transaction));
+    } catch (ServiceException e) {
+      return findEarlierCommit(prepared, e.error());
     }
-    return result.orThrow();
   }
 
   /**
@@ -277,13 +277,13 @@ public final class PublishAndCommit {
     }
     TransactionCoordinator coordinator =
         prepared.input().selectCoordinator(coordinators, List.of());
-    ServiceResult<DataGroupTransactions> leader = ServiceResult.of(() -> coordinator.state());
-    if (leader instanceof ServiceResult.Rejected<?>(ServiceError noLeader)
-        && !noLeader.requiresForwarding()) {
+    DataGroupTransactions state;
+    try {
+      state = coordinator.state();
+    } catch (ServiceException noLeader) {
       // An earlier attempt may have made the cursor stale, so the next leader has to decide.
-      throw (isStaleCursor ? noLeader : error).exception();
+      throw isStaleCursor || noLeader.error().requiresForwarding() ? noLeader : error.exception();
     }
-    DataGroupTransactions state = leader.orThrow();
     CommitTransaction retry = prepared.toCommand(List.of());
     TransactionResult byReceipt =
         prepared
@@ -293,38 +293,19 @@ public final class PublishAndCommit {
     boolean hasReceipt = byReceipt == DUPLICATE || byReceipt == EVENTS_LOST;
     TransactionResult result = hasReceipt && !mayBeReplay ? byReceipt : state.checkCommit(retry, 0);
     if (result == DUPLICATE || result == EVENTS_LOST) {
-      CoordinatorOutcome outcome =
-          toServiceResult(new CoordinatorOutcome(result, Optional.empty()));
-      return awaitDelivery(prepared, coordinator, List.of(), outcome);
+      return awaitDelivery(
+          prepared, coordinator, List.of(), new CoordinatorOutcome(result, Optional.empty()));
     }
     throw (hasReceipt ? error.possiblyAppended() : error).exception();
   }
 
-  private CommittedTransaction commitParts(
-      PreparedTransaction prepared, List<TransactionPart> parts) {
-    TransactionCoordinator coordinator = prepared.input().selectCoordinator(coordinators, parts);
-    CommitTransaction transaction = prepared.toCommand(parts);
-    CoordinatorOutcome outcome =
-        toServiceResult(
-            ServiceResult.of(() -> coordinator.state())
-                .then(
-                    state ->
-                        ServiceResult.of(
-                            () ->
-                                checkAdmission(
-                                    prepared.cluster(), coordinator, state, transaction)))
-                .then(
-                    admitted ->
-                        ServiceResult.of(() -> prepared.input().propose(coordinator, admitted)))
-                .orThrow());
-    return awaitDelivery(prepared, coordinator, parts, outcome);
-  }
-
+  /** Rejects an outcome that is not a commit, and otherwise waits until the events are readable. */
   private CommittedTransaction awaitDelivery(
       PreparedTransaction prepared,
       TransactionCoordinator coordinator,
       List<TransactionPart> parts,
       CoordinatorOutcome outcome) {
+    requireCommitted(outcome.result());
     long deadlineNanos = prepared.startNanos() + prepared.request().timeout().toNanos();
     boolean isDuplicate = outcome.result() != DONE;
     Collection<Integer> participants =
@@ -353,13 +334,13 @@ public final class PublishAndCommit {
   /** Returns the data groups that the original of a duplicate may still have to reach. */
   private static Set<Integer> participantsOfOriginal(
       PreparedTransaction prepared, TransactionCoordinator coordinator) {
-    if (!(ServiceResult.of(() -> coordinator.state())
-        instanceof ServiceResult.Ok<DataGroupTransactions>(var state))) {
+    Optional<DataGroupTransactions> state = ServiceResult.of(coordinator::state).toOptional();
+    if (state.isEmpty()) {
       return prepared.cluster().dataGroups().stream()
           .map(DataGroup::number)
           .collect(Collectors.toSet());
     }
-    TransactionOutbox outbox = state.outbox();
+    TransactionOutbox outbox = state.get().outbox();
     if (prepared.request().coordinatorName().isEmpty()) {
       // Without a key or sequence, each attempt may choose other partitions.
       return Set.copyOf(outbox.destinationsOf(_ -> true));
@@ -376,34 +357,33 @@ public final class PublishAndCommit {
 
   private static OptionalLong keyWindowMs(
       PreparedTransaction prepared, TransactionCoordinator coordinator) {
-    if (prepared.request().idempotencyKey().isPresent()
-        && ServiceResult.of(() -> coordinator.state())
-            instanceof ServiceResult.Ok<DataGroupTransactions>(var state)) {
-      return OptionalLong.of(
-          state.receipts().keyWindowMs(prepared.owner(), prepared.cluster().clock().millis()));
+    if (prepared.request().idempotencyKey().isEmpty()) {
+      return OptionalLong.empty();
     }
-    return OptionalLong.empty();
+    try {
+      long nowMs = prepared.cluster().clock().millis();
+      return OptionalLong.of(coordinator.state().receipts().keyWindowMs(prepared.owner(), nowMs));
+    } catch (ServiceException noLeader) {
+      return OptionalLong.empty();
+    }
   }
 
-  private static CommitTransaction checkAdmission(
-      ServingCluster cluster,
-      TransactionCoordinator coordinator,
-      DataGroupTransactions state,
-      CommitTransaction transaction) {
-    Optional<LimitExceeded> exceeded = state.checkAdmission(transaction, cluster.clock().millis());
+  private static void checkAdmission(
+      ServingCluster cluster, TransactionCoordinator coordinator, CommitTransaction transaction) {
+    Optional<LimitExceeded> exceeded =
+        coordinator.state().checkAdmission(transaction, cluster.clock().millis());
     if (exceeded.isPresent()) {
       throw cluster.reject(exceeded.get()).exception();
     }
-    Optional<ServiceError> error = coordinator.group().diskFullReason().map(ServiceError::diskFull);
-    if (error.isPresent()) {
-      throw error.get().exception();
+    Optional<String> diskFullReason = coordinator.group().diskFullReason();
+    if (diskFullReason.isPresent()) {
+      throw ServiceError.diskFull(diskFullReason.get()).exception();
     }
-    return transaction;
   }
 
-  private static CoordinatorOutcome toServiceResult(CoordinatorOutcome outcome) {
-    return switch (outcome.result()) {
-      case DONE, DUPLICATE, ALREADY_COMMITTED -> outcome;
+  private static void requireCommitted(TransactionResult result) {
+    switch (result) {
+      case DONE, DUPLICATE, ALREADY_COMMITTED -> {}
       case BUSY ->
           throw ServiceError.of(
                   ErrorCode.NO_LEADER,
@@ -443,7 +423,7 @@ public final class PublishAndCommit {
               .possiblyAppended()
               .exception();
       case NEEDS_PRODUCER_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
-          throw new IllegalStateException("unexpected result for an HTTP transaction: " + outcome);
-    };
+          throw new IllegalStateException("unexpected result for an HTTP transaction: " + result);
+    }
   }
 }

@@ -2,10 +2,9 @@ package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.state.datagroup.CommandResult;
@@ -86,38 +85,32 @@ final class TransactionCoordinator {
   }
 
   /**
-   * Returns the local leader's transaction state. If there is no local leader, returns an error
-   * that identifies the leader's node, if known. Blocks on the first call after a recovery.
+   * Returns the local leader's transaction state. Blocks on the first call after a recovery.
+   *
+   * @throws ServiceException if there is no local leader, with the leader's node if it is known
    */
   DataGroupTransactions state() {
-    return group
-        .localLeader()
-        .map(
-            leader -> ServiceResult.ofVoid(() -> recordRollbacks()).map(_ -> leader.transactions()))
-        .orElseGet(() -> ServiceResult.of(() -> noLeader()))
-        .orThrow();
+    var leader = group.localLeader();
+    if (leader.isEmpty()) {
+      ServiceError error = CoordinatorErrors.noLeader("the transaction's data group");
+      throw CoordinatorErrors.withForwardingTarget(error, group, OptionalLong.empty()).exception();
+    }
+    recordRollbacks();
+    return leader.get().transactions();
   }
 
   /** Precedes each decision, so that none relies on what an unclean recovery has lost. */
   private void recordRollbacks() {
     List<Rollback> rollbacks = cluster.rollbacks();
     if (rollbacks.equals(recordedRollbacks)) {
-
       return;
     }
-    ServiceResult<Done> result =
-        ServiceResult.ofVoid(
-            () -> group.execute(List.of(OfTransaction.of(new RecordRollbacks(rollbacks)))));
-    if (result instanceof ServiceResult.Ok) {
-      recordedRollbacks = rollbacks;
+    try {
+      group.execute(List.of(OfTransaction.of(new RecordRollbacks(rollbacks))));
+    } catch (ServiceException e) {
+      throw e.error().notAppended().exception();
     }
-    result.mapError(ServiceError::notAppended).orThrow();
-  }
-
-  private <T> T noLeader() {
-    throw CoordinatorErrors.withForwardingTarget(
-            CoordinatorErrors.noLeader("the transaction's data group"), group, OptionalLong.empty())
-        .exception();
+    recordedRollbacks = rollbacks;
   }
 
   Optional<TransactionalId> find(String transactionalId) {
@@ -153,30 +146,16 @@ final class TransactionCoordinator {
   /** Submits a transaction step. If it requires a new producer id, allocates one and resubmits. */
   TransactionOutcome submitStep(String transactionalId, TransactionStep step) {
     boolean wasOpen = find(transactionalId).filter(TransactionalId::hasOpenTransaction).isPresent();
-    ServiceResult<TransactionOutcome> result =
-        ServiceResult.ofVoid(() -> recordRollbacks())
-            .then(
-                _ ->
-                    ServiceResult.of(
-                        () -> submit(new ApplyStep(transactionalId, step, OptionalLong.empty()))));
-    if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome first)
-        && first.result() == TransactionResult.NEEDS_PRODUCER_ID) {
-      result =
-          ServiceResult.of(() -> producerIds.allocate(cluster.name()))
-              .then(
-                  producerId ->
-                      ServiceResult.of(
-                          () ->
-                              submit(
-                                  new ApplyStep(
-                                      transactionalId, step, OptionalLong.of(producerId)))));
+    recordRollbacks();
+    TransactionOutcome outcome = submit(new ApplyStep(transactionalId, step, OptionalLong.empty()));
+    if (outcome.result() == TransactionResult.NEEDS_PRODUCER_ID) {
+      long producerId = producerIds.allocate(cluster.name());
+      outcome = submit(new ApplyStep(transactionalId, step, OptionalLong.of(producerId)));
     }
-    if (wasOpen
-        && result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)
-        && outcome.result() == TransactionResult.DONE) {
+    if (wasOpen && outcome.result() == TransactionResult.DONE) {
       counts.recordKafkaOutcome(step);
     }
-    return result.orThrow();
+    return outcome;
   }
 
   /**
@@ -269,20 +248,19 @@ final class TransactionCoordinator {
   /** Aborts a transaction unless it has ended. If that fails, the next tick retries it. */
   void abortTimedOut(TransactionalId id) {
     try {
-      var result =
-          ServiceResult.of(
-              () -> submitStep(id.name(), new ForceAbort(id.transactionNumber(), true)));
-      if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)
-          && outcome.result() == TransactionResult.DONE) {
+      var abort = new ForceAbort(id.transactionNumber(), true);
+      if (submitStep(id.name(), abort).result() == TransactionResult.DONE) {
         LOG.info(
             "transaction timed out: cluster={} id={} timeoutMs={}",
             cluster.name(),
             id.name(),
             id.timeoutMs());
       }
-      deliverOutbox(List.of(), System.nanoTime());
+    } catch (ServiceException e) {
+      LOG.debug("transaction not aborted yet: id={} reason={}", id.name(), e.error().detail());
     } finally {
       abortingIds.remove(id.name());
     }
+    deliverOutbox(List.of(), System.nanoTime());
   }
 }

@@ -5,7 +5,6 @@ import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.offset.CommitResult;
-import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
@@ -50,15 +49,14 @@ sealed interface TransactionInput permits NoInput, LeaseInput, OffsetInput {
   /** Submits a command that contains the whole transaction, and blocks until it is decided. */
   static CoordinatorOutcome submit(TransactionCoordinator coordinator, CommitTransaction command) {
     if (command.sizeBytes() > AccumulatorLimits.MAX_APPEND_BYTES) {
-      return tooLarge();
+      throw tooLarge();
     }
-    CommandResult.TransactionOutcome outcome = coordinator.submit(command);
-    return new CoordinatorOutcome(outcome.result(), Optional.empty());
+    return new CoordinatorOutcome(coordinator.submit(command).result(), Optional.empty());
   }
 
   /** Returns the error for a transaction that does not fit into one Raft entry. */
-  static <T> T tooLarge() {
-    throw new ServiceException(
+  static ServiceException tooLarge() {
+    return new ServiceException(
         ErrorCode.BATCH_TOO_LARGE,
         "a transaction must not exceed 3.5 MiB, including its compressed events and offset"
             + " commits");

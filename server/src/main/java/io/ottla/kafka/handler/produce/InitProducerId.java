@@ -6,10 +6,8 @@ import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.transaction.KafkaTransactions;
-import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionStep.InitProducer;
 import java.util.Optional;
@@ -31,28 +29,31 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
   public Response handle(Call<InitProducerIdRequestData> call) {
     InitProducerIdResponseData response =
         new InitProducerIdResponseData().setProducerEpoch((short) -1);
-    if (call.body().transactionalId() != null) {
-      return new Response.Ready(new InitProducerIdResponse(initTransactional(call, response)));
+    if (call.body().transactionalId() == null) {
+      initIdempotent(call, response);
+    } else {
+      initTransactional(call, response);
     }
-
-    String cluster = call.broker().cluster().name();
-    return new Response.Ready(
-        new InitProducerIdResponse(
-            switch (ServiceResult.of(
-                () -> call.services().allocateProducerId(call.permissions()).allocate(cluster))) {
-              case ServiceResult.Ok<Long>(Long id) ->
-                  response.setProducerId(id).setProducerEpoch((short) 0);
-              case ServiceResult.Rejected<Long>(ServiceError error) ->
-                  response.setErrorCode(errorOf(error.code()).code());
-            }));
+    return new Response.Ready(new InitProducerIdResponse(response));
   }
 
-  private static InitProducerIdResponseData initTransactional(
+  private static void initIdempotent(Call<?> call, InitProducerIdResponseData response) {
+    String cluster = call.broker().cluster().name();
+    try {
+      long id = call.services().allocateProducerId(call.permissions()).allocate(cluster);
+      response.setProducerId(id).setProducerEpoch((short) 0);
+    } catch (ServiceException e) {
+      response.setErrorCode(errorOf(e.code()).code());
+    }
+  }
+
+  private static void initTransactional(
       Call<InitProducerIdRequestData> call, InitProducerIdResponseData response) {
     var request = call.body();
     if (request.transactionTimeoutMs() <= 0
         || request.transactionTimeoutMs() > KafkaTransactions.MAX_TIMEOUT_MS) {
-      return response.setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code());
+      response.setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code());
+      return;
     }
     var command =
         new InitProducer(
@@ -60,24 +61,18 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
             Optional.of(new ProducerKey(request.producerId(), request.producerEpoch()))
                 .filter(previous -> previous.producerId() >= 0),
             request.transactionTimeoutMs());
-    ServiceResult<TransactionOutcome> result =
-        ServiceResult.of(
-            () ->
-                TransactionErrors.runIfCoordinator(
-                    call.broker(),
-                    request.transactionalId(),
-                    () ->
-                        call.services()
-                            .kafkaTransactions(call.permissions())
-                            .initProducer(
-                                call.broker().cluster(), request.transactionalId(), command)));
-    Errors error = TransactionErrors.ofCommand(result, call.version() >= PRODUCER_FENCED_VERSION);
-    if (error == Errors.NONE
-        && result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)) {
-      ProducerKey producer = outcome.id().orElseThrow().producer();
+    String id = request.transactionalId();
+    TransactionErrors.Outcome outcome =
+        TransactionErrors.run(
+            call,
+            id,
+            call.version() >= PRODUCER_FENCED_VERSION,
+            service -> service.initProducer(call.broker().cluster(), id, command));
+    response.setErrorCode(outcome.error().code());
+    if (outcome.error() == Errors.NONE) {
+      ProducerKey producer = outcome.producer().orElseThrow();
       response.setProducerId(producer.producerId()).setProducerEpoch(producer.epoch());
     }
-    return response.setErrorCode(error.code());
   }
 
   private static Errors errorOf(ErrorCode code) {

@@ -7,7 +7,7 @@ import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
+import io.ottla.service.produce.AppendBatches;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionStep.AddParticipants;
@@ -57,16 +57,13 @@ public final class TransactionApis {
   private static Response addPartitions(Call<AddPartitionsToTxnRequestData> call) {
     var request = call.body();
     var response = new AddPartitionsToTxnResponseData();
+    AppendBatches service = call.services().appendBatches(call.permissions());
     SortedSet<Integer> dataGroups = new TreeSet<>();
     List<AddPartitionsToTxnPartitionResult> partitionResults = new ArrayList<>();
     for (var topic : request.v3AndBelowTopics()) {
       var topicResult = new AddPartitionsToTxnTopicResult().setName(topic.name());
       ServiceResult<Topic> lookup =
-          ServiceResult.of(
-              () ->
-                  call.services()
-                      .appendBatches(call.permissions())
-                      .writableTopic(call.broker().cluster(), topic.name()));
+          ServiceResult.of(() -> service.writableTopic(call.broker().cluster(), topic.name()));
       for (int partition : topic.partitions()) {
         var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(partition);
         switch (lookup) {
@@ -113,20 +110,13 @@ public final class TransactionApis {
 
   private static Errors addParticipants(
       Call<?> call, String transactionalId, ProducerKey producer, SortedSet<Integer> dataGroups) {
-    return TransactionErrors.ofCommand(
-        ServiceResult.of(
-            () ->
-                TransactionErrors.runIfCoordinator(
-                    call.broker(),
-                    transactionalId,
-                    () ->
-                        call.services()
-                            .kafkaTransactions(call.permissions())
-                            .addParticipants(
-                                call.broker().cluster(),
-                                transactionalId,
-                                new AddParticipants(producer, dataGroups, true)))),
-        call.version() >= PRODUCER_FENCED_VERSION);
+    var command = new AddParticipants(producer, dataGroups, true);
+    return TransactionErrors.run(
+            call,
+            transactionalId,
+            call.version() >= PRODUCER_FENCED_VERSION,
+            service -> service.addParticipants(call.broker().cluster(), transactionalId, command))
+        .error();
   }
 
   private static Response endTxn(Call<EndTxnRequestData> call) {
@@ -136,23 +126,16 @@ public final class TransactionApis {
             new ProducerKey(request.producerId(), request.producerEpoch()),
             request.committed(),
             call.version() >= EPOCH_BUMP_VERSION);
-    ServiceResult<TransactionOutcome> result =
-        ServiceResult.of(
-            () ->
-                TransactionErrors.runIfCoordinator(
-                    call.broker(),
-                    request.transactionalId(),
-                    () ->
-                        call.services()
-                            .kafkaTransactions(call.permissions())
-                            .endTransaction(
-                                call.broker().cluster(), request.transactionalId(), command)));
-    Errors error = TransactionErrors.ofCommand(result, call.version() >= PRODUCER_FENCED_VERSION);
-    var response = new EndTxnResponseData().setErrorCode(error.code());
-    if (error == Errors.NONE
-        && command.bumpEpoch()
-        && result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)) {
-      ProducerKey nextProducer = outcome.id().orElseThrow().producer();
+    String id = request.transactionalId();
+    TransactionErrors.Outcome outcome =
+        TransactionErrors.run(
+            call,
+            id,
+            call.version() >= PRODUCER_FENCED_VERSION,
+            service -> service.endTransaction(call.broker().cluster(), id, command));
+    var response = new EndTxnResponseData().setErrorCode(outcome.error().code());
+    if (outcome.error() == Errors.NONE && command.bumpEpoch()) {
+      ProducerKey nextProducer = outcome.producer().orElseThrow();
       response.setProducerId(nextProducer.producerId()).setProducerEpoch(nextProducer.epoch());
     }
     return new Response.Ready(new EndTxnResponse(response));

@@ -1,5 +1,6 @@
 package io.ottla.kafka.handler.transaction;
 
+import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.result.ErrorCode;
@@ -7,10 +8,14 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.transaction.KafkaTransactions;
 import io.ottla.service.transaction.KafkaTransactions.WritePermit;
 import io.ottla.state.datagroup.CommandResult.TransactionOutcome;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionResult;
-import java.util.function.Supplier;
+import io.ottla.state.transaction.TransactionalId;
+import java.util.Optional;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Maps transaction results to Kafka errors. Stateless. */
@@ -18,37 +23,44 @@ public final class TransactionErrors {
   private TransactionErrors() {}
 
   /**
-   * Runs the command if this broker coordinates the transactional id, and otherwise rejects it with
-   * {@code NO_LEADER}.
+   * The response to a coordinator command.
+   *
+   * @param producer the current producer of the transactional id; present if the error is {@code
+   *     NONE}
    */
-  public static TransactionOutcome runIfCoordinator(
-      ListenerBroker broker, String transactionalId, Supplier<TransactionOutcome> command) {
-    if (!broker.isLeaderOf(
-        GroupCoordinators.dataGroupOf(transactionalId, broker.cluster().coordinatorCount()))) {
-      throw new ServiceException(
-          ErrorCode.NO_LEADER, "this broker is not the coordinator for the transactional id");
-    }
-    return command.get();
-  }
+  public record Outcome(Errors error, Optional<ProducerKey> producer) {}
 
   /**
-   * Returns the error for a coordinator command, or {@code NONE} on success.
+   * Runs a command if this broker coordinates the transactional id.
    *
    * @param supportsFenced whether the request version supports {@code PRODUCER_FENCED} (KIP-588)
    */
-  public static Errors ofCommand(ServiceResult<TransactionOutcome> result, boolean supportsFenced) {
-    return switch (result) {
-      case ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome) ->
+  public static Outcome run(
+      Call<?> call,
+      String transactionalId,
+      boolean supportsFenced,
+      Function<KafkaTransactions, TransactionOutcome> command) {
+    ListenerBroker broker = call.broker();
+    int group = GroupCoordinators.dataGroupOf(transactionalId, broker.cluster().coordinatorCount());
+    if (!broker.isLeaderOf(group)) {
+      return new Outcome(Errors.NOT_COORDINATOR, Optional.empty());
+    }
+    try {
+      TransactionOutcome outcome =
+          command.apply(call.services().kafkaTransactions(call.permissions()));
+      Errors error =
           outcome.result() == TransactionResult.FENCED && supportsFenced
               ? Errors.PRODUCER_FENCED
               : of(outcome.result());
-      case ServiceResult.Rejected<TransactionOutcome>(ServiceError error) ->
-          of(
-              error,
-              error.code() == ErrorCode.NO_LEADER
-                  ? Errors.NOT_COORDINATOR
-                  : Errors.COORDINATOR_LOAD_IN_PROGRESS);
-    };
+      return new Outcome(
+          error, outcome.id().map(TransactionalId::producer).filter(_ -> error == Errors.NONE));
+    } catch (ServiceException e) {
+      Errors retriable =
+          e.code() == ErrorCode.NO_LEADER
+              ? Errors.NOT_COORDINATOR
+              : Errors.COORDINATOR_LOAD_IN_PROGRESS;
+      return new Outcome(of(e.error(), retriable), Optional.empty());
+    }
   }
 
   /**

@@ -5,7 +5,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.kafka.TopicPatterns;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.DescribeTransactions;
@@ -38,19 +38,14 @@ final class TransactionLists {
 
   static Response list(Call<ListTransactionsRequestData> call) {
     String pattern = call.body().transactionalIdPattern();
-    if (pattern == null || pattern.isEmpty()) {
-      return listMatching(call, _ -> true);
+    Predicate<String> matcher;
+    try {
+      matcher = pattern == null || pattern.isEmpty() ? _ -> true : TopicPatterns.matcher(pattern);
+    } catch (ServiceException invalidPattern) {
+      var response =
+          new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
+      return new Response.Ready(new ListTransactionsResponse(response));
     }
-    var invalid =
-        new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code());
-    return ServiceResult.of(() -> TopicPatterns.matcher(pattern))
-        .toOptional()
-        .map(matcher -> listMatching(call, matcher))
-        .orElseGet(() -> new Response.Ready(new ListTransactionsResponse(invalid)));
-  }
-
-  private static Response listMatching(
-      Call<ListTransactionsRequestData> call, Predicate<String> matcher) {
     var request = call.body();
     ServingCluster cluster = call.broker().cluster();
     DescribeTransactions service = call.services().describeTransactions(call.permissions());
