@@ -4,7 +4,6 @@ import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.function.UnaryOperator;
 
 /**
  * A request to create or alter a topic. Immutable.
@@ -26,15 +25,6 @@ public record TopicRequest(
      * @throws ServiceException if a requested setting is invalid
      */
     TopicConfig apply(TopicConfig current);
-  }
-
-  /** Returns a request whose change cannot fail. */
-  public static TopicRequest of(
-      Optional<String> cluster,
-      String name,
-      OptionalInt partitions,
-      UnaryOperator<TopicConfig> change) {
-    return new TopicRequest(cluster, name, partitions, change::apply);
   }
 
   /** Returns a request that creates a topic with the cluster's defaults. */

@@ -202,7 +202,7 @@ class ClockJumpTest {
     try (var deployment = open()) {
       deployment.createCluster("c1", 1);
       var topicRequest =
-          TopicRequest.of(
+          new TopicRequest(
               Optional.empty(),
               "t",
               OptionalInt.of(1),

@@ -122,7 +122,7 @@ class AlterTopicTest {
 
   private static TopicRequest alterRequest(
       OptionalLong retentionBytes, OptionalInt maxRecordBytes) {
-    return TopicRequest.of(
+    return new TopicRequest(
         Optional.empty(),
         "t",
         OptionalInt.empty(),

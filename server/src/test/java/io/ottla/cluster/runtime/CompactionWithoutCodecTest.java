@@ -172,7 +172,7 @@ class CompactionWithoutCodecTest {
   private static void createTopic(TestDeployment deployment, Compression codec) {
     new Topics(deployment.deployment())
         .create(
-            TopicRequest.of(
+            new TopicRequest(
                 Optional.empty(),
                 codec.configName(),
                 OptionalInt.of(GROUPS),

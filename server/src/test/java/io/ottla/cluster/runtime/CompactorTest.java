@@ -292,7 +292,7 @@ class CompactorTest {
   private static void createTopic(TestDeployment deployment, CleanupPolicy policy) {
     new Topics(deployment.deployment())
         .create(
-            TopicRequest.of(
+            new TopicRequest(
                 Optional.empty(),
                 "t",
                 OptionalInt.of(3),
@@ -309,7 +309,7 @@ class CompactorTest {
         () ->
             new Topics(deployment.deployment())
                 .alter(
-                    TopicRequest.of(
+                    new TopicRequest(
                         Optional.empty(),
                         "t",
                         OptionalInt.empty(),

@@ -77,7 +77,7 @@ class InDoubtTopicTest {
             () ->
                 new Topics(fixture.deployment())
                     .create(
-                        TopicRequest.of(
+                        new TopicRequest(
                             Optional.of(name),
                             request.name(),
                             request.partitions(),

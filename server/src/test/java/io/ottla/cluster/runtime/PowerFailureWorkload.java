@@ -169,7 +169,7 @@ final class PowerFailureWorkload {
       TestDeployment deployment, String name, OptionalLong retentionBytes, CleanupPolicy policy) {
     new Topics(deployment.deployment())
         .create(
-            TopicRequest.of(
+            new TopicRequest(
                 Optional.of(CLUSTER),
                 name,
                 OptionalInt.of(3),

@@ -187,7 +187,7 @@ class ReturningBrokerTest {
   private void createTopic() {
     new Topics(deployment.deployment())
         .create(
-            TopicRequest.of(
+            new TopicRequest(
                 Optional.empty(),
                 "t",
                 OptionalInt.of(3),

@@ -260,7 +260,7 @@ public final class TestDeployment implements AutoCloseable {
   }
 
   public static TopicRequest topicRequest(String name, int partitions) {
-    return TopicRequest.of(Optional.empty(), name, OptionalInt.of(partitions), config -> config);
+    return new TopicRequest(Optional.empty(), name, OptionalInt.of(partitions), config -> config);
   }
 
   /** Asserts that the result is a success and returns its value. */

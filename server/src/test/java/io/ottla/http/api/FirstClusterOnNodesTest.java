@@ -1,6 +1,5 @@
 package io.ottla.http.api;
 
-import org.jspecify.annotations.Nullable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -30,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -118,7 +118,7 @@ class FirstClusterOnNodesTest {
   }
 
   private static TopicRequest topic(String name) {
-    return TopicRequest.of(Optional.empty(), name, OptionalInt.empty(), config -> config);
+    return new TopicRequest(Optional.empty(), name, OptionalInt.empty(), config -> config);
   }
 
   private @Nullable Void ensureCluster() {

@@ -113,7 +113,7 @@ class OneOffBackupTest {
     server
         .services()
         .topics()
-        .create(TopicRequest.of(Optional.empty(), "deleted", OptionalInt.of(1), _ -> config));
+        .create(new TopicRequest(Optional.empty(), "deleted", OptionalInt.of(1), _ -> config));
     createTopic("neighbor");
     Topic original = cluster().view().topic("deleted").orElseThrow();
     TestBackup backup = TestBackup.create(api, "c1", directory);

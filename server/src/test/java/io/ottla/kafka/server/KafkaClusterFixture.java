@@ -56,7 +56,7 @@ final class KafkaClusterFixture implements AutoCloseable {
     services
         .topics()
         .create(
-            TopicRequest.of(
+            new TopicRequest(
                 Optional.empty(),
                 TOPIC,
                 OptionalInt.of(3),

@@ -173,7 +173,7 @@ class LargeProduceTest {
 
   private static Topic createTopic(int partitions) {
     String name = "t-" + UUID.randomUUID();
-    var request = TopicRequest.of(Optional.empty(), name, OptionalInt.of(partitions), c -> c);
+    var request = new TopicRequest(Optional.empty(), name, OptionalInt.of(partitions), c -> c);
     cluster.services().topics().create(request);
     Topic topic = cluster.listenerBroker().cluster().view().topic(name).orElseThrow();
     await().until(() -> !endOffsets(topic).contains(-1L));

@@ -11,7 +11,6 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
 import io.ottla.service.TestServices;
@@ -94,8 +93,7 @@ class TopicDeclarationTest {
             OptionalInt.empty(),
             OptionalDouble.of(-1),
             OptionalInt.empty());
-    assertThat(ServiceResult.of(() -> services.clusters().create(cluster)).toOptional())
-        .isPresent();
+    services.clusters().create(cluster);
     clientConfig = KafkaClients.config(address);
     admin = Admin.create(clientConfig);
   }
@@ -161,15 +159,11 @@ class TopicDeclarationTest {
     }
     topics.forEach((factor, topic) -> awaitIsr(topic, factor));
 
-    assertThat(
-            ServiceResult.of(() -> services.clusters().stopBroker("c1", 2, StopMode.CRASH))
-                .toOptional())
-        .isPresent();
+    services.clusters().stopBroker("c1", 2, StopMode.CRASH);
     try {
       topics.forEach((factor, topic) -> awaitIsr(topic, Math.min(factor, 2)));
     } finally {
-      assertThat(ServiceResult.of(() -> services.clusters().startBroker("c1", 2)).toOptional())
-          .isPresent();
+      services.clusters().startBroker("c1", 2);
     }
     topics.forEach((factor, topic) -> awaitIsr(topic, factor));
   }

@@ -119,7 +119,7 @@ public final class SingleBrokerFixture implements AutoCloseable {
     services
         .topics()
         .create(
-            TopicRequest.of(
+            new TopicRequest(
                 Optional.empty(),
                 name,
                 OptionalInt.of(partitions),

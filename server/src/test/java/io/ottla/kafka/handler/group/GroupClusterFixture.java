@@ -76,7 +76,7 @@ final class GroupClusterFixture implements AutoCloseable {
     services
         .topics()
         .create(
-            TopicRequest.of(Optional.empty(), name, OptionalInt.of(partitions), config -> config));
+            new TopicRequest(Optional.empty(), name, OptionalInt.of(partitions), config -> config));
   }
 
   /**

@@ -158,7 +158,7 @@ class IdempotentProducerFaultTest {
     services
         .topics()
         .create(
-            TopicRequest.of(
+            new TopicRequest(
                 Optional.empty(), "survives", OptionalInt.of(BROKERS), config -> config));
     ServingCluster cluster = deployment.cluster(Optional.of("c1"));
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
