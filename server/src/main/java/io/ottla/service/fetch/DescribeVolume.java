@@ -5,9 +5,7 @@ import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.StartFrom;
@@ -50,16 +48,9 @@ public final class DescribeVolume {
   /** Returns the histogram. Retries for a few seconds if a partition has no available replica. */
   public Volume describe(VolumeRequest request) {
     TopicRef topicRef = resolver.topic(request.cluster(), request.topic());
-    Optional<ServiceError> error =
-        request.partition().isPresent()
-            ? ServiceResult.errorOf(
-                () ->
-                    ConsumerLookup.validatePartition(
-                        topicRef.topic(), request.partition().getAsInt()))
-            : Optional.empty();
-    if (error.isPresent()) {
-      throw error.get().exception();
-    }
+    request
+        .partition()
+        .ifPresent(partition -> ConsumerLookup.validatePartition(topicRef.topic(), partition));
     return LeaderRetry.call(topicRef.cluster(), () -> describe(topicRef, request));
   }
 
@@ -88,10 +79,9 @@ public final class DescribeVolume {
       sinceMs = untilMs - DEFAULT_RANGE_MS; // all events are after the end time
     }
     if (sinceMs >= untilMs) {
-      throw ServiceError.of(
-              ErrorCode.INVALID_REQUEST,
+      throw ServiceError.invalid(
+              "since",
               "\"since\" must be before \"until\": got %d and %d".formatted(sinceMs, untilMs))
-          .inField("since")
           .exception();
     }
     return countEvents(topic, sources, new Buckets(sinceMs, untilMs, request.buckets()));

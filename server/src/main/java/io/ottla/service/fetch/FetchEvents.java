@@ -28,11 +28,7 @@ public final class FetchEvents {
    * expires.
    */
   public FetchResult fetch(FetchRequest request) {
-    return readOnce(PartitionTailer.open(resolver, request, batchReader));
-  }
-
-  private static FetchResult readOnce(PartitionTailer openTailer) {
-    try (PartitionTailer tailer = openTailer) {
+    try (PartitionTailer tailer = PartitionTailer.open(resolver, request, batchReader)) {
       return tailer.poll();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -10,7 +10,7 @@ import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.fetch.ReadResolver.ReadableTopic;
@@ -32,7 +32,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -114,48 +113,26 @@ public final class PartitionTailer implements AutoCloseable {
   private static PartitionTailer open(
       ReadResolver resolver, FetchRequest request, BatchReader batchReader, boolean isStream) {
     ReadableTopic topicRef = resolver.topic(request.cluster(), request.topic(), request.filter());
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(() -> validateTopicId(topicRef.topic(), request))
-            .or(
-                () ->
-                    request
-                        .cursor()
-                        .flatMap(
-                            cursor ->
-                                ServiceResult.errorOf(
-                                    () -> validateCursor(cursor, topicRef, isStream))))
-            .or(
-                () ->
-                    ServiceResult.errorOf(
-                        () ->
-                            ConsumerLookup.validatePartition(
-                                topicRef.topic(), request.partition())));
-    if (error.isPresent()) {
-      throw error.get().exception();
+    Topic topic = topicRef.topic();
+    UUID requestedId = request.topicId().orElse(topic.id());
+    if (!requestedId.equals(topic.id())) {
+      throw ServiceError.of(
+              ErrorCode.TOPIC_NOT_FOUND,
+              "topic %s was recreated: its id is %s, not %s"
+                  .formatted(topic.name(), topic.id(), requestedId))
+          .inField("topic_id")
+          .exception();
     }
+    request.cursor().ifPresent(cursor -> validateCursor(cursor, topicRef, isStream));
+    ConsumerLookup.validatePartition(topic, request.partition());
     request.limits().reserveReaderMemory(topicRef.filter().memoryBytes());
     return new PartitionTailer(resolver, topicRef, request, batchReader);
-  }
-
-  private static void validateTopicId(Topic topic, FetchRequest request) {
-    ServiceResult.throwIfPresent(
-        request
-            .topicId()
-            .filter(id -> !id.equals(topic.id()))
-            .map(
-                id ->
-                    ServiceError.of(
-                            ErrorCode.TOPIC_NOT_FOUND,
-                            "topic %s was recreated: its id is %s, not %s"
-                                .formatted(topic.name(), topic.id(), id))
-                        .inField("topic_id")));
   }
 
   private static void validateCursor(
       PartitionCursor cursor, ReadableTopic source, boolean isStream) {
     UUID id = cursor.topicId();
     if (id.equals(source.topic().id())) {
-
       return;
     }
     // The cursor may come from a node that has already seen a newer topic.
@@ -163,7 +140,7 @@ public final class PartitionTailer implements AutoCloseable {
       throw source.cluster().staleViewError().exception();
     }
     if (!isStream || source.cluster().view().topic(id).isPresent()) {
-      throw source.foreignCursorError().exception();
+      throw source.foreignCursor();
     }
   }
 
@@ -189,18 +166,18 @@ public final class PartitionTailer implements AutoCloseable {
     scan = scan.next();
     for (boolean isPaced = pacesFirstRead; ; isPaced = false) {
       resolver.checkDeleted(cluster, topic);
-      Optional<ServiceResult<FetchResult>> outcome = isPaced ? tryReadPaced() : tryRead();
+      FetchResult result = (isPaced ? tryReadPaced() : tryRead()).orElse(null);
       long waitedNanos = System.nanoTime() - startNanos;
       long remainingNanos = maxWait.toNanos() - waitedNanos;
-      if (outcome.isPresent()) {
-        if (cancelled || isComplete() || scan.isLimitReached() || !isEmpty(outcome.get())) {
-          return outcome.get().orThrow();
+      if (result != null) {
+        if (cancelled || isComplete() || scan.isLimitReached() || !result.runs().isEmpty()) {
+          return result;
         }
-        if (stoppedAfterGap(outcome.get())) {
+        if (stoppedAfterGap(result)) {
           continue; // there may be a record after the gap
         }
         if (remainingNanos <= 0) {
-          return outcome.get().orThrow();
+          return result;
         }
         scan.onEmptyPass();
         waiter.await(remainingNanos);
@@ -223,7 +200,7 @@ public final class PartitionTailer implements AutoCloseable {
     return next(request.limits().maxWait(), cluster.isMultiNode() && nextOffset.isPresent());
   }
 
-  private Optional<ServiceResult<FetchResult>> tryReadPaced() throws InterruptedException {
+  private Optional<FetchResult> tryReadPaced() throws InterruptedException {
     var position =
         Map.of(new TopicPartition(topic.id(), request.partition()), nextOffset.orElseThrow());
     LongPollPacer pacer = cluster.waiters().pacer(topic.id());
@@ -261,21 +238,23 @@ public final class PartitionTailer implements AutoCloseable {
   }
 
   /** Attempts one read. Returns empty if no replica is available. */
-  private Optional<ServiceResult<FetchResult>> tryRead() {
+  private Optional<FetchResult> tryRead() {
     callError = Optional.empty();
     try {
       return resolveAndRead();
+    } catch (CorruptBatchException e) {
+      throw new ServiceException(ErrorCode.DAMAGED_RECORD, "corrupt record: " + e.getMessage());
     } catch (LeaderCallException e) {
       callError = Optional.of(e.error());
-      return Optional.empty();
     } catch (BucketUnavailableException e) {
       callError = Optional.of(TieredTopics.toError(e));
-      return Optional.empty();
+    } catch (IOException e) {
+      // The replica is unavailable.
     }
+    return Optional.empty();
   }
 
-  private Optional<ServiceResult<FetchResult>> resolveAndRead()
-      throws LeaderCallException, BucketUnavailableException {
+  private Optional<FetchResult> resolveAndRead() throws IOException {
     Optional<ReadSource> source = selectSource();
     if (nextOffset.isEmpty() && source.isPresent()) {
       StartFrom from = request.from().orElse(new StartFrom.Earliest());
@@ -308,113 +287,76 @@ public final class PartitionTailer implements AutoCloseable {
 
   /**
    * Reads until the response is full or the end of the partition is reached. Returns empty if the
-   * replica is unavailable.
+   * replica does not have the partition.
    */
-  private Optional<ServiceResult<FetchResult>> read(ReadSource source, long offset) {
+  private Optional<FetchResult> read(ReadSource source, long offset) throws IOException {
     RecordCollector collector = new RecordCollector(cluster, request.limits(), scan);
     untilOffset.ifPresent(collector::stopBefore);
     List<RecordRun> runs = new ArrayList<>();
     long position = offset;
     LogOffsets offsets = null;
     boolean hasMore = true;
-    while (hasMore) {
-      switch (readOnce(source, position, collector)) {
-        case ReadAttempt.Records(RecordRead.Records records) -> {
-          runs.addAll(records.runs());
-          offsets = records.offsets();
-          hasMore =
-              records.nextOffset() > position
-                  && records.nextOffset() < offsets.lastStableOffset()
-                  && !collector.isFull();
-          position = records.nextOffset();
+    try {
+      while (hasMore) {
+        RecordRead.Records records = readOnce(source, position, collector).orElse(null);
+        if (records == null) {
+          break;
         }
-        case ReadAttempt.Failed(Optional<ServiceResult<FetchResult>> outcome) -> {
-          if (position == offset) {
-            return outcome;
-          }
-          hasMore = false; // return the records read so far first
-        }
+        runs.addAll(records.runs());
+        offsets = records.offsets();
+        hasMore =
+            records.nextOffset() > position
+                && records.nextOffset() < offsets.lastStableOffset()
+                && !collector.isFull();
+        position = records.nextOffset();
+      }
+    } catch (ServiceException | IOException e) {
+      // A read that has advanced first returns the records that it has.
+      if (position == offset) {
+        throw e;
       }
     }
-    long endOffset = Objects.requireNonNull(offsets).logEndOffset();
+    if (offsets == null) {
+      return Optional.empty();
+    }
     // Waiting for the log to reach the offset would skip the events before it. A follower may lag.
-    if (source.isLeader() && offset > endOffset) {
-      return Optional.of(ServiceResult.rejected(offsetBeyondEnd(offset, endOffset)));
+    if (source.isLeader() && offset > offsets.logEndOffset()) {
+      throw offsetBeyondEnd(offset, offsets.logEndOffset());
     }
     nextOffset = OptionalLong.of(position);
     return Optional.of(
-        ServiceResult.ok(
-            toResult(new RecordRead.Records(runs, position, offsets), offset, source)));
+        new FetchResult(
+            cluster.name(),
+            topic,
+            request.partition(),
+            runs,
+            offset,
+            position,
+            offsets,
+            source.isLeader(),
+            scan.summary()));
   }
 
-  /** The result of one read. */
-  private sealed interface ReadAttempt {
-    /** A successful read, which may contain no records. */
-    record Records(RecordRead.Records records) implements ReadAttempt {}
-
-    /**
-     * A failed read.
-     *
-     * @param outcome the error to return, or empty if the replica is temporarily unavailable
-     */
-    record Failed(Optional<ServiceResult<FetchResult>> outcome) implements ReadAttempt {}
-  }
-
-  private ReadAttempt readOnce(ReadSource source, long offset, RecordCollector collector) {
-    try {
-      return switch (batchReader.read(
-          source.reader(),
-          cluster.historyId(),
-          topic.id(),
-          request.partition(),
-          offset,
-          collector)) {
-        case RecordRead.Records _ when collector.error().isPresent() ->
-            new ReadAttempt.Failed(collector.error().map(ServiceResult::rejected));
-        case RecordRead.Records records -> new ReadAttempt.Records(records);
-        case RecordRead.OutOfRange range ->
-            offset < range.offsets().logStartOffset()
-                ? new ReadAttempt.Failed(
-                    Optional.of(
-                        ServiceResult.rejected(
-                            offsetOutOfRange(offset, range.offsets().logStartOffset()))))
-                : new ReadAttempt.Records(
-                    new RecordRead.Records(List.of(), offset, range.offsets()));
-        case RecordRead.NoSuchPartition() -> new ReadAttempt.Failed(Optional.empty());
-      };
-    } catch (CorruptBatchException e) {
-      return new ReadAttempt.Failed(
-          Optional.of(
-              ServiceResult.rejected(
-                  ErrorCode.DAMAGED_RECORD, "corrupt record: " + e.getMessage())));
-    } catch (LeaderCallException e) {
-      callError = Optional.of(e.error());
-      return new ReadAttempt.Failed(Optional.empty());
-    } catch (BucketUnavailableException e) {
-      callError = Optional.of(TieredTopics.toError(e));
-      return new ReadAttempt.Failed(Optional.empty());
-    } catch (IOException e) {
-      return new ReadAttempt.Failed(Optional.empty());
-    }
-  }
-
-  private FetchResult toResult(RecordRead.Records records, long offset, ReadSource source) {
-    return new FetchResult(
-        cluster.name(),
-        topic,
-        request.partition(),
-        records.runs(),
-        offset,
-        records.nextOffset(),
-        records.offsets(),
-        source.isLeader(),
-        scan.summary());
-  }
-
-  private static boolean isEmpty(ServiceResult<FetchResult> outcome) {
-    return switch (outcome) {
-      case ServiceResult.Ok<FetchResult>(FetchResult result) -> result.runs().isEmpty();
-      case ServiceResult.Rejected<FetchResult> _ -> false;
+  /** Reads the next batches, if any. Returns empty if the replica does not have the partition. */
+  private Optional<RecordRead.Records> readOnce(
+      ReadSource source, long offset, RecordCollector collector) throws IOException {
+    RecordRead read =
+        batchReader.read(
+            source.reader(),
+            cluster.historyId(),
+            topic.id(),
+            request.partition(),
+            offset,
+            collector);
+    return switch (read) {
+      case RecordRead.Records _ when collector.error().isPresent() ->
+          throw collector.error().get().exception();
+      case RecordRead.Records records -> Optional.of(records);
+      case RecordRead.OutOfRange(LogOffsets offsets) when offset < offsets.logStartOffset() ->
+          throw offsetOutOfRange(offset, offsets.logStartOffset());
+      case RecordRead.OutOfRange(LogOffsets offsets) ->
+          Optional.of(new RecordRead.Records(List.of(), offset, offsets));
+      case RecordRead.NoSuchPartition() -> Optional.empty();
     };
   }
 
@@ -422,26 +364,27 @@ public final class PartitionTailer implements AutoCloseable {
    * Returns whether an empty read skipped over an offset gap, such as one left by compaction,
    * without reaching the end.
    */
-  private static boolean stoppedAfterGap(ServiceResult<FetchResult> outcome) {
-    return outcome instanceof ServiceResult.Ok<FetchResult>(FetchResult result)
-        && result.nextOffset() > result.startOffset()
+  private static boolean stoppedAfterGap(FetchResult result) {
+    return result.nextOffset() > result.startOffset()
         && result.nextOffset() < result.offsets().lastStableOffset();
   }
 
-  private ServiceError offsetOutOfRange(long offset, long startOffset) {
+  private ServiceException offsetOutOfRange(long offset, long startOffset) {
     return ServiceError.of(
             ErrorCode.OFFSET_OUT_OF_RANGE,
             "partition %d of topic %s starts at offset %d; offset %d has been deleted"
                 .formatted(request.partition(), topic.name(), startOffset, offset))
-        .with(new ErrorDetail.StartOffset(startOffset));
+        .with(new ErrorDetail.StartOffset(startOffset))
+        .exception();
   }
 
-  private ServiceError offsetBeyondEnd(long offset, long endOffset) {
+  private ServiceException offsetBeyondEnd(long offset, long endOffset) {
     return ServiceError.of(
             ErrorCode.OFFSET_BEYOND_END,
             "partition %d of topic %s ends at offset %d; offset %d is from another topic or from lost data"
                 .formatted(request.partition(), topic.name(), endOffset, offset))
-        .with(new ErrorDetail.EndOffset(endOffset));
+        .with(new ErrorDetail.EndOffset(endOffset))
+        .exception();
   }
 
   /** Blocks for the retry backoff, or until the next wakeup. */

@@ -31,13 +31,14 @@ public final class ReadResolver {
   /** A topic, and the events of it that a request selects and may see. */
   public record ReadableTopic(
       ServingCluster cluster, Topic topic, ReadFilter filter, Permissions permissions) {
-    /** Returns the error for a cursor with another topic id. */
-    public ServiceError foreignCursorError() {
+    /** Returns the rejection of a cursor with another topic id. */
+    public ServiceException foreignCursor() {
       return ServiceError.of(
               ErrorCode.TOPIC_NOT_FOUND,
               "the cursor belongs to another topic, or topic %s was recreated: read without a cursor"
                   .formatted(topic.name()))
-          .inField("cursor");
+          .inField("cursor")
+          .exception();
     }
 
     /** Returns a copy that selects only the events with a stored key, if one is given. */
@@ -96,7 +97,7 @@ public final class ReadResolver {
     return new ReadFilter(Optional.of(granted), requested);
   }
 
-  /** Returns an error if the topic or its cluster has been deleted since it was resolved. */
+  /** Throws {@link ServiceException} if the topic or its cluster has been deleted. */
   public void checkDeleted(ServingCluster cluster, Topic topic) {
     DeletionChecks.checkCluster(resolver, cluster);
     DeletionChecks.checkTopic(cluster, topic.id(), topic.name());

@@ -4,7 +4,7 @@ import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TieredTopics;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.group.model.TopicPartition;
@@ -65,20 +65,19 @@ public final class StartOffsets {
     LeaderOffsets leaders = LeaderOffsets.now(cluster);
     for (Map.Entry<TopicPartition, StartFrom> start : starts.entrySet()) {
       TopicPartition partition = start.getKey();
-      switch (ServiceResult.of(() -> resolveOnLeader(leaders, partition, start.getValue()))) {
-        case ServiceResult.Ok<Long>(Long offset) -> offsets.put(partition, offset);
-        case ServiceResult.Rejected<Long>(var error) -> {
-          if (!start.getValue().equals(StartFrom.EARLIEST)) {
-            throw error.exception();
-          }
+      try {
+        offsets.put(partition, resolveOnLeader(leaders, partition, start.getValue()));
+      } catch (ServiceException e) {
+        if (!start.getValue().equals(StartFrom.EARLIEST)) {
+          throw e;
         }
       }
     }
     return offsets;
   }
 
-  /** Resolves a start position on the partition's leader. Any error is retriable. */
-  public static Long resolveOnLeader(
+  /** Resolves a start position on the partition's leader. Any rejection is retriable. */
+  public static long resolveOnLeader(
       LeaderOffsets leaders, TopicPartition partition, StartFrom from) {
     Optional<PartitionReader> leader = leaders.leaderReader(partition);
     try {
@@ -86,10 +85,8 @@ public final class StartOffsets {
           leader.isEmpty()
               ? OptionalLong.empty()
               : resolve(leader.get(), partition.topicId(), partition.partition(), from);
-      if (!offset.isPresent()) {
-        throw CoordinatorErrors.unreadable(leaders.cluster(), partition).exception();
-      }
-      return offset.getAsLong();
+      return offset.orElseThrow(
+          () -> CoordinatorErrors.unreadable(leaders.cluster(), partition).exception());
     } catch (LeaderCallException e) {
       throw e.error().exception();
     } catch (BucketUnavailableException e) {

@@ -4,7 +4,7 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollResult.Skipped;
 import io.ottla.service.fetch.ReadResolver;
@@ -91,14 +91,9 @@ public final class PollTopic {
 
   /** Returns the next events, blocking up to the request's maximum wait if there are none. */
   public TopicEvents poll(TopicRequest request) throws InterruptedException {
-    return switch (ServiceResult.of(() -> open(request, false))) {
-      case ServiceResult.Ok<TopicTailer>(TopicTailer tailer) -> {
-        try (tailer) {
-          yield tailer.poll();
-        }
-      }
-      case ServiceResult.Rejected<TopicTailer>(var error) -> throw error.exception();
-    };
+    try (TopicTailer tailer = open(request, false)) {
+      return tailer.poll();
+    }
   }
 
   /**
@@ -110,25 +105,17 @@ public final class PollTopic {
   }
 
   private TopicTailer open(TopicRequest request, boolean isStream) {
-    ReadableTopic sourceTmp1 = resolver.topic(request.cluster(), request.topic(), request.filter());
-    ReadableTopic sourceTmp0 = withKey(sourceTmp1, request);
-    request.limits().reserveReaderMemory(memoryBytes(sourceTmp0));
-    ReadableTopic source = sourceTmp0;
+    ReadableTopic source =
+        resolver.topic(request.cluster(), request.topic(), request.filter()).withKey(request.key());
+    if (request.isPlainTextKey()) {
+      TextKeys.validate(source.cluster().view(), source.topic(), "key");
+    }
+    long memoryBytes =
+        source.filter().memoryBytes() + PARTITION_BYTES * source.topic().partitions();
+    request.limits().reserveReaderMemory(memoryBytes);
     PollFetcher fetcher = firstFetcher(source, request, isStream);
     return new TopicTailer(
         resolver, source, fetcher, request.limits(), watchers, batchReader, request.order());
-  }
-
-  private static ReadableTopic withKey(ReadableTopic source, TopicRequest request) {
-    if (request.isPlainTextKey()) {
-      TextKeys.validate(source.cluster().view(), source.topic(), "key");
-      return source.withKey(request.key());
-    }
-    return source.withKey(request.key());
-  }
-
-  private static long memoryBytes(ReadableTopic source) {
-    return source.filter().memoryBytes() + PARTITION_BYTES * source.topic().partitions();
   }
 
   private PollFetcher firstFetcher(ReadableTopic source, TopicRequest request, boolean isStream) {
@@ -138,10 +125,7 @@ public final class PollTopic {
     Cursor cursor =
         Cursor.decode(request.cursor().get())
             .filter(decoded -> decoded.memberId().equals(TopicTailer.memberId(request.order())))
-            .orElse(null);
-    if (cursor == null) {
-      throw invalidCursor().exception();
-    }
+            .orElseThrow(PollTopic::invalidCursor);
     if (isStream && request.order() == KeyOrder.OLDEST && !cursor.positions().isEmpty()) {
       UUID topicId = cursor.positions().firstKey().topicId();
       if (!source.cluster().canResolve(view -> view.topic(topicId).isPresent())) {
@@ -149,23 +133,15 @@ public final class PollTopic {
       }
       if (source.cluster().view().topic(topicId).isEmpty()) {
         PollFetcher fetcher = start(source, request);
-        return withLostPositions(fetcher, source, cursor);
+        for (var lost : cursor.positions().entrySet()) {
+          var partition = new TopicPartition(source.topic().id(), lost.getKey().partition());
+          fetcher.reportLostPosition(partition, lost.getValue().nextOffset());
+        }
+        return fetcher;
       }
     }
-    validate(cursor, source);
+    cursor.positions().keySet().forEach(partition -> checkPartition(partition, source));
     return resume(source, cursor, request.limits());
-  }
-
-  private static PollFetcher withLostPositions(
-      PollFetcher fetcher, ReadableTopic source, Cursor cursor) {
-    cursor
-        .positions()
-        .forEach(
-            (lost, position) ->
-                fetcher.reportLostPosition(
-                    new TopicPartition(source.topic().id(), lost.partition()),
-                    position.nextOffset()));
-    return fetcher;
   }
 
   private PollFetcher start(ReadableTopic source, TopicRequest request) {
@@ -206,19 +182,9 @@ public final class PollTopic {
   }
 
   /** Cursors are not signed, so each partition must be checked against the authorized topic. */
-  private static Cursor validate(Cursor cursor, ReadableTopic source) {
-    return cursor.positions().keySet().stream()
-        .flatMap(
-            partition -> ServiceResult.errorOf(() -> checkPartition(partition, source)).stream())
-        .findFirst()
-        .<ServiceResult<Cursor>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(cursor))
-        .orThrow();
-  }
-
   private static void checkPartition(TopicPartition partition, ReadableTopic source) {
     if (!partition.topicId().equals(source.topic().id())) {
-      throw source.foreignCursorError().exception();
+      throw source.foreignCursor();
     }
     // The cursor may come from a node that has already seen new partitions.
     Predicate<ClusterView> exists =
@@ -230,14 +196,15 @@ public final class PollTopic {
       throw source.cluster().staleViewError().exception();
     }
     if (!exists.test(source.cluster().view())) {
-      throw invalidCursor().exception();
+      throw invalidCursor();
     }
   }
 
-  private static ServiceError invalidCursor() {
+  private static ServiceException invalidCursor() {
     return ServiceError.invalid(
-        "cursor",
-        "invalid cursor: use one from an earlier read with partition=all or a key, in the same"
-            + " order");
+            "cursor",
+            "invalid cursor: use one from an earlier read with partition=all or a key, in the same"
+                + " order")
+        .exception();
   }
 }

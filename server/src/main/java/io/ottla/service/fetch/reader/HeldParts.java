@@ -20,7 +20,7 @@ public final class HeldParts {
   private HeldParts() {}
 
   /**
-   * Runs a read that holds one part at a time, or returns {@code OVERLOADED} if it cannot start
+   * Runs a read that holds one part at a time, or throws {@code OVERLOADED} if it cannot start
    * within 30 seconds. Not reentrant.
    */
   public static <T> T call(Supplier<T> read) {

@@ -3,6 +3,7 @@ package io.ottla.service.fetch.reader;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.QuotaTracker;
 import java.time.Duration;
 
@@ -64,7 +65,7 @@ public record ReadLimits(
   /**
    * Reserves memory for a reader's filter and positions until its request ends. Idempotent.
    *
-   * @return a retriable error if there is not enough
+   * @throws ServiceException {@code OVERLOADED} if there is not enough
    */
   public void reserveReaderMemory(long bytes) {
     if (!readerMemory.tryEnsureLongLived(bytes - UNRESERVED_READER_BYTES)) {

@@ -18,7 +18,6 @@ import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.kafka.wire.ResponseShapes;
 import io.ottla.kafka.wire.TestRequestBudgets;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
@@ -145,12 +144,12 @@ public final class SingleBrokerFixture implements AutoCloseable {
                     new Event(
                         partition, key, ByteBuffer.allocate(valueBytes), List.of(), timestamp))
             .toList();
-    unwrap(
-        services
-            .produceEvents(Permissions.ALL)
-            .produce(
-                new ProduceRequest(
-                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
+    services
+        .produceEvents(Permissions.ALL)
+        .produce(
+            new ProduceRequest(
+                Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty()))
+        .orThrow();
   }
 
   /** Advances the partition's log start offset. */
@@ -196,14 +195,6 @@ public final class SingleBrokerFixture implements AutoCloseable {
     T body = type.cast(((Response.Ready) response).body().data());
     ResponseShapes.check(body);
     return body;
-  }
-
-  private static <T> T unwrap(ServiceResult<T> result) {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> failure ->
-          throw new AssertionError("request failed: " + failure);
-    };
   }
 
   @Override

@@ -16,7 +16,6 @@ import io.ottla.content.schema.ConversionMemory;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
@@ -199,8 +198,7 @@ class DecodingTest {
   @Test
   void filterOnTheKeyDoesNotDecodeWhatItSkips() throws Exception {
     schemas.isPartitioned = true;
-    ReadFilter filter =
-        ReadFilter.of(ServiceResult.of(() -> Filter.compile("key == 'other'")).toOptional());
+    ReadFilter filter = ReadFilter.of(Optional.of(Filter.compile("key == 'other'")));
     FilteredScan scan =
         new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)
             .start(filter, KeyIndex.NONE, _ -> "t", Permissions.ALL, QuotaTracker.UNLIMITED);
@@ -240,9 +238,7 @@ class DecodingTest {
     register(1, "n");
     StoredRecord record = readAll(batchOf(value(2, 6) + "secret")).records().getFirst();
     var grant =
-        new ReadFilter(
-            ServiceResult.of(() -> Filter.compileForGrant(text)).toOptional().map(List::of),
-            Optional.empty());
+        new ReadFilter(Optional.of(List.of(Filter.compileForGrant(text))), Optional.empty());
 
     assertThat(grant.evaluateGranted(new EventContent("t", record))).isEqualTo(expected);
   }
