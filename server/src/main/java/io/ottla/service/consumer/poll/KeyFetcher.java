@@ -7,7 +7,7 @@ import io.ottla.cluster.api.TieredTopics;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.fetch.reader.BatchReader;
@@ -93,17 +93,9 @@ final class KeyFetcher {
   List<PartitionRecords> fetch(PollFetcher fetcher, Topic topic) {
     var response = new Response(fetcher, topic);
     fetcher.beginPass();
-    boolean mustRepeat;
-    do {
-      mustRepeat =
-          switch (ServiceResult.of(() -> LeaderRetry.call(cluster, response::findLeaders))) {
-            case ServiceResult.Ok<List<Leader>>(List<Leader> leaders) -> response.runRound(leaders);
-            case ServiceResult.Rejected<List<Leader>>(ServiceError error) -> {
-              fetcher.fail(error);
-              yield false;
-            }
-          };
-    } while (mustRepeat || fetcher.collector().awaitMemory());
+    while (response.runRound() || fetcher.collector().awaitMemory()) {
+      // Each round continues from the positions.
+    }
     if (!response.records.isEmpty()) {
       long bytes = fetcher.collector().collectedBytes();
       batchReader.traffic().add(topic.id(), response.records.size(), bytes);
@@ -131,7 +123,7 @@ final class KeyFetcher {
       this.scan = fetcher.scan();
     }
 
-    List<Leader> findLeaders() {
+    private List<Leader> findLeaders() {
       List<Leader> leaders = new ArrayList<>();
       for (int number = 0; number < topic.partitions(); number++) {
         var partition = new TopicPartition(topic.id(), number);
@@ -147,7 +139,14 @@ final class KeyFetcher {
     }
 
     /** Returns whether another round must follow. */
-    boolean runRound(List<Leader> leaders) {
+    boolean runRound() {
+      List<Leader> leaders;
+      try {
+        leaders = LeaderRetry.call(cluster, this::findLeaders);
+      } catch (ServiceException e) {
+        fetcher.fail(e.error());
+        return false;
+      }
       try {
         return batchReader.scans().run(scan, topic.id(), () -> merge(leaders));
       } catch (IOException e) {

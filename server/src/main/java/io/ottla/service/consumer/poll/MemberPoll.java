@@ -7,7 +7,6 @@ import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
@@ -121,9 +120,7 @@ public final class MemberPoll implements AutoCloseable {
       BatchReader batchReader,
       GroupRequest.Poll request,
       ReadLimits limits) {
-    GrantedValue<PollPlan> grantedPlanTmp0 = plan(consumerRef, runtime, request);
-    GrantedValue<PollPlan> grantedPlan = authorize(consumerRef, grantedPlanTmp0);
-    return create(consumerRef, runtime, grantedPlan, batchReader, limits);
+    return create(consumerRef, runtime, plan(consumerRef, runtime, request), batchReader, limits);
   }
 
   /**
@@ -147,39 +144,25 @@ public final class MemberPoll implements AutoCloseable {
           }
           return startPoll(context, Objects.requireNonNull(next.get()));
         };
-    GrantedValue<PollPlan> nextPlanTmp1 = plan(consumerRef, runtime, start);
-    GrantedValue<PollPlan> nextPlan = authorize(consumerRef, nextPlanTmp1);
-    return create(consumerRef, runtime, nextPlan, batchReader, limits);
+    return create(consumerRef, runtime, plan(consumerRef, runtime, start), batchReader, limits);
   }
 
+  /** Creates the poll for a plan, if the principal may read all of its assigned topics. */
   private static MemberPoll create(
       ConsumerRef consumerRef,
       CoordinatorRuntime runtime,
       GrantedValue<PollPlan> grantedPlan,
       BatchReader batchReader,
       ReadLimits limits) {
-    ReadFilter filterTmp2 = ReadFilter.of(Filter.compileIfPresent(grantedPlan.value().filter()));
-    limits.reserveReaderMemory(filterTmp2.memoryBytes());
-    ReadFilter filter = filterTmp2;
+    PollPlan plan = grantedPlan.value();
+    List<String> topics =
+        plan.membership().assigned().values().stream().map(Ownership::topic).distinct().toList();
+    consumerRef
+        .authorization()
+        .checkTopics(consumerRef.cluster().name(), topics, consumerRef.consumer().group());
+    ReadFilter filter = ReadFilter.of(Filter.compileIfPresent(plan.filter()));
+    limits.reserveReaderMemory(filter.memoryBytes());
     return new MemberPoll(consumerRef, runtime, grantedPlan, batchReader, limits, filter);
-  }
-
-  /** Rejects the poll if the principal may not read one of the assigned topics. */
-  private static GrantedValue<PollPlan> authorize(
-      ConsumerRef consumerRef, GrantedValue<PollPlan> grantedPlan) {
-    return grantedPlan.value().membership().assigned().values().stream()
-        .map(Ownership::topic)
-        .distinct()
-        .flatMap(topic -> ServiceResult.errorOf(() -> authorizeTopic(consumerRef, topic)).stream())
-        .findAny()
-        .<ServiceResult<GrantedValue<PollPlan>>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(grantedPlan))
-        .orThrow();
-  }
-
-  private static void authorizeTopic(ConsumerRef consumerRef, String topic) {
-    Optional<String> group = Optional.of(consumerRef.consumer().group());
-    consumerRef.authorization().checkTopic(consumerRef.cluster().name(), topic, group);
   }
 
   /**
@@ -211,11 +194,28 @@ public final class MemberPoll implements AutoCloseable {
     GrantedValue<PollPlan> grantedPlan = runtime.decideFor(consumerRef.consumer().owner(), start);
     // Wake any older poll of this member, so that it detects that it was superseded.
     runtime.polls().wake(new MemberKey(consumerRef.consumer().group(), consumerRef.memberId()));
-    return initializePositions(consumerRef.cluster(), runtime, grantedPlan);
+    PollPlan plan = grantedPlan.value();
+    if (plan.unresolvedStarts().isEmpty()) {
+      return grantedPlan;
+    }
+    ServingCluster cluster = consumerRef.cluster();
+    Map<TopicPartition, Long> offsets =
+        LeaderRetry.call(cluster, () -> StartOffsets.resolve(cluster, plan.unresolvedStarts()));
+    if (offsets.isEmpty()) {
+      return grantedPlan;
+    }
+    PollPlan updatedPlan =
+        runtime.decide(
+            grantedPlan.coordinator(),
+            context ->
+                context
+                    .http()
+                    .initializePositions(plan, offsets, context.bounds(), context.nowMs()));
+    return new GrantedValue<>(updatedPlan, grantedPlan.coordinator());
   }
 
   /** Excludes partitions from this poll. The member's positions in them do not change. */
-  MemberPoll excludePaused(Set<PollResult.NamedPartition> paused) {
+  void excludePaused(Set<PollResult.NamedPartition> paused) {
     if (!paused.isEmpty()) {
       PollPlan plan = grantedPlan.value();
       Map<TopicPartition, Long> positions = new HashMap<>(plan.positions());
@@ -224,7 +224,6 @@ public final class MemberPoll implements AutoCloseable {
           .removeIf(partition -> paused.contains(PollResponses.toNamedPartition(plan, partition)));
       fetcher = newFetcher(positions);
     }
-    return this;
   }
 
   /**
@@ -264,35 +263,6 @@ public final class MemberPoll implements AutoCloseable {
                 topicNames::get,
                 consumerRef.authorization().permissions(),
                 limits.quota()));
-  }
-
-  private static GrantedValue<PollPlan> initializePositions(
-      ServingCluster cluster, CoordinatorRuntime runtime, GrantedValue<PollPlan> grantedPlan) {
-    PollPlan plan = grantedPlan.value();
-    if (plan.unresolvedStarts().isEmpty()) {
-      return grantedPlan;
-    }
-    Map<TopicPartition, Long> offsets =
-        LeaderRetry.call(cluster, () -> StartOffsets.resolve(cluster, plan.unresolvedStarts()));
-    return startAt(runtime, grantedPlan, offsets);
-  }
-
-  private static GrantedValue<PollPlan> startAt(
-      CoordinatorRuntime runtime,
-      GrantedValue<PollPlan> grantedPlan,
-      Map<TopicPartition, Long> offsets) {
-    if (offsets.isEmpty()) {
-      return grantedPlan;
-    }
-    PollPlan updatedPlan =
-        runtime.decide(
-            grantedPlan.coordinator(),
-            context ->
-                context
-                    .http()
-                    .initializePositions(
-                        grantedPlan.value(), offsets, context.bounds(), context.nowMs()));
-    return new GrantedValue<>(updatedPlan, grantedPlan.coordinator());
   }
 
   /**
@@ -344,20 +314,18 @@ public final class MemberPoll implements AutoCloseable {
   }
 
   /**
-   * Returns an error if the cluster, any topic that this poll reads, or all subscribed topics were
-   * deleted.
+   * Throws {@link ServiceException} if the cluster, any topic that this poll reads, or all
+   * subscribed topics were deleted.
    */
   public void checkDeleted() {
-    ServiceResult.throwIfPresent(
-        ServiceResult.errorOf(() -> runtime.checkClusterDeleted())
-            .or(() -> ServiceResult.errorOf(() -> checkAnyTopicDeleted()))
-            .or(() -> ServiceResult.errorOf(() -> checkAllTopicsDeleted())));
+    runtime.checkClusterDeleted();
+    checkAnyTopicDeleted();
+    checkAllTopicsDeleted();
   }
 
   private void checkAnyTopicDeleted() {
     ClusterView view = consumerRef.cluster().view();
     if (view.appliedIndex() == topicsVerifiedAtIndex) {
-
       return;
     }
     boolean allTopicsExist = true;
@@ -368,20 +336,24 @@ public final class MemberPoll implements AutoCloseable {
     topicsVerifiedAtIndex = allTopicsExist ? view.appliedIndex() : -1;
   }
 
-  /** Returns an error if the cluster or all subscribed topics were deleted. */
+  private boolean isAnyTopicDeleted() {
+    try {
+      checkAnyTopicDeleted();
+      return false;
+    } catch (ServiceException e) {
+      return true;
+    }
+  }
+
+  /** Throws {@link ServiceException} if the cluster or all subscribed topics were deleted. */
   void checkAllTopicsDeleted() {
-    boolean mayAllBeDeleted =
-        topicNames.isEmpty() || ServiceResult.errorOf(() -> checkAnyTopicDeleted()).isPresent();
+    boolean mayAllBeDeleted = topicNames.isEmpty() || isAnyTopicDeleted();
     runtime.checkClusterDeleted();
     if (mayAllBeDeleted) {
-      ServiceResult.throwIfPresent(
-          subscription()
-              .flatMap(
-                  subscription ->
-                      ServiceResult.errorOf(
-                          () ->
-                              DeletionChecks.checkAnyTopicExists(
-                                  consumerRef.cluster(), subscription.topics()))));
+      subscription()
+          .ifPresent(
+              subscribed ->
+                  DeletionChecks.checkAnyTopicExists(consumerRef.cluster(), subscribed.topics()));
     }
   }
 
@@ -468,15 +440,16 @@ public final class MemberPoll implements AutoCloseable {
    * @param gracePeriod how long the member has to reconnect
    */
   public void onDisconnect(Duration gracePeriod) {
-    ServiceResult.of(
-        () ->
-            runtime.decide(
-                grantedPlan.coordinator(),
-                context ->
-                    context
-                        .http()
-                        .onDisconnect(
-                            grantedPlan.value(), gracePeriod.toMillis(), context.nowMs())));
+    try {
+      runtime.decide(
+          grantedPlan.coordinator(),
+          context ->
+              context
+                  .http()
+                  .onDisconnect(grantedPlan.value(), gracePeriod.toMillis(), context.nowMs()));
+    } catch (ServiceException e) {
+      // The member's session times out instead.
+    }
   }
 
   /**
@@ -515,20 +488,14 @@ public final class MemberPoll implements AutoCloseable {
     }
     PollPlan plan = grantedPlan.value();
     PollFetcher completedFetch = fetcher;
-    ServiceResult<Delivered> result =
-        ServiceResult.of(
-            () ->
-                runtime.decide(
-                    grantedPlan.coordinator(),
-                    context ->
-                        context
-                            .http()
-                            .completePoll(
-                                plan,
-                                completedFetch.nextOffsets(),
-                                context.bounds(),
-                                context.nowMs())));
-    Delivered delivered = result.orThrow();
+    Delivered delivered =
+        runtime.decide(
+            grantedPlan.coordinator(),
+            context ->
+                context
+                    .http()
+                    .completePoll(
+                        plan, completedFetch.nextOffsets(), context.bounds(), context.nowMs()));
     fetcher = completedFetch.nextFetcher(limits, delivered.accepted());
     return new PollDelivery(
         PollResponses.build(consumerRef, plan, completedFetch, delivered),

@@ -6,6 +6,7 @@ import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollResolver.ResolvedPoll;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.reader.BatchReader;
@@ -84,20 +85,15 @@ public final class PollEvents {
 
   private PollResult pollOnce(ResolvedPoll resolved, PollRequest request, WaitingClient client) {
     long startNanos = System.nanoTime();
+    ConsumerRef consumerRef = resolved.consumerRef();
     CoordinatorRuntime runtime =
-        coordinators.runtimeFor(
-            resolved.consumerRef().cluster(), resolved.consumerRef().consumer().group());
+        coordinators.runtimeFor(consumerRef.cluster(), consumerRef.consumer().group());
     MemberPoll poll =
-        MemberPoll.begin(
-            resolved.consumerRef(), runtime, batchReader, resolved.poll(), request.limits());
-    MemberPoll activePoll = poll.excludePaused(request.paused());
-    return fetchAndDeliver(activePoll, request.limits().maxWait(), client, startNanos);
-  }
-
-  private PollResult fetchAndDeliver(
-      MemberPoll memberPoll, Duration maxWait, WaitingClient client, long startNanos) {
+        MemberPoll.begin(consumerRef, runtime, batchReader, resolved.poll(), request.limits());
+    Duration maxWait = request.limits().maxWait();
     long waitedNanos = 0;
-    try (MemberPoll poll = memberPoll) {
+    try (poll) {
+      poll.excludePaused(request.paused());
       if (!poll.fetchPaced() && !maxWait.isZero()) {
         client.onDisconnect(poll::abandon);
         long waitStartNanos = System.nanoTime();
@@ -107,8 +103,7 @@ public final class PollEvents {
       if (!poll.hasResult()) {
         poll.checkAllTopicsDeleted();
       }
-      MemberPoll.PollDelivery delivery = poll.deliver();
-      return delivery.result();
+      return poll.deliver().result();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new ServiceException(ErrorCode.NOT_READY, "the server is stopping");

@@ -2,7 +2,6 @@ package io.ottla.service.consumer.poll;
 
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollResult.Skipped;
@@ -183,10 +182,7 @@ public final class TopicTailer implements AutoCloseable {
     Map<TopicPartition, StartFrom> starts = new HashMap<>();
     partitions.forEach(partition -> starts.put(partition, StartFrom.EARLIEST));
     starts.keySet().removeAll(fetcher.positions().keySet());
-    ServiceResult.of(() -> StartOffsets.resolve(cluster, starts))
-        .toOptional()
-        .orElse(Map.of())
-        .forEach(fetcher::addPartition);
+    StartOffsets.resolve(cluster, starts).forEach(fetcher::addPartition);
   }
 
   private boolean hasAllPositions() {
