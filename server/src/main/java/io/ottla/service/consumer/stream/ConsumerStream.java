@@ -3,9 +3,7 @@ package io.ottla.service.consumer.stream;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.MemberPoll;
 import io.ottla.service.consumer.poll.MemberPoll.PollDelivery;
 import io.ottla.service.consumer.poll.PollResolver.ResolvedPoll;
@@ -15,6 +13,7 @@ import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.PollStatus;
 import io.ottla.state.group.cursor.Cursor;
@@ -148,38 +147,36 @@ final class ConsumerStream implements EventStream {
     }
     while (true) {
       Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
-      switch (ServiceResult.of(() -> pollOnce(remaining))) {
-        case ServiceResult.Ok<PollDelivery>(PollDelivery delivery) -> {
-          lastCursor = Optional.of(delivery.delivered().cursor());
-          PollResult result = delivery.result();
-          Chunk chunk = new Chunk(result.records(), result.ids(), result.skipped());
-          hasDelivered |= delivery.hasFilteredEvents();
-          if (!chunk.isEmpty()) {
-            hasDelivered = true;
-            shouldLinger = !delivery.isFull();
-            lastChunkNanos = System.nanoTime();
-            linger.recordChunk(lastChunkNanos);
-          }
-          if (!chunk.isEmpty()
-              || result.scan().limitReached()
-              || cancelled
-              || !remaining.isPositive()) {
-            return chunk;
-          }
-          recordSent();
+      PollDelivery delivery;
+      try {
+        delivery = pollOnce(remaining);
+      } catch (ServiceException e) {
+        if (!e.code().retriable()
+            || e.code() == ErrorCode.POLL_SUPERSEDED
+            || e.error().requiresForwarding()) {
+          throw e;
         }
-        case ServiceResult.Rejected<PollDelivery>(ServiceError error) -> {
-          if (!error.code().retriable()
-              || error.code() == ErrorCode.POLL_SUPERSEDED
-              || error.requiresForwarding()) {
-            throw error.exception();
-          }
-          if (cancelled || !remaining.isPositive()) {
-            return new Chunk(List.of(), new FixedIds(encodeLastCursor()), List.of());
-          }
-          poll.awaitOnce(RETRY_BACKOFF);
+        if (cancelled || !remaining.isPositive()) {
+          return new Chunk(List.of(), new FixedIds(encodeLastCursor()), List.of());
         }
+        poll.awaitOnce(RETRY_BACKOFF);
+        continue;
       }
+      lastCursor = Optional.of(delivery.delivered().cursor());
+      PollResult result = delivery.result();
+      Chunk chunk = new Chunk(result.records(), result.ids(), result.skipped());
+      hasDelivered |= delivery.hasFilteredEvents();
+      if (!chunk.isEmpty()) {
+        hasDelivered = true;
+        shouldLinger = !delivery.isFull();
+        lastChunkNanos = System.nanoTime();
+        linger.recordChunk(lastChunkNanos);
+        return chunk;
+      }
+      if (result.scan().limitReached() || cancelled || !remaining.isPositive()) {
+        return chunk;
+      }
+      recordSent();
     }
   }
 
@@ -213,7 +210,7 @@ final class ConsumerStream implements EventStream {
     poll.checkDeleted();
     boolean revocationDue = pendingRevocation != null && timeUntilRevocation().isZero();
     if (status != PollStatus.CURRENT || revocationDue || poll.hasUnresolvedPositions()) {
-      ServiceResult.throwIfPresent(restartPoll());
+      restartPoll();
     }
     if (!poll.fetch() && !cancelled && remainingWait.isPositive() && canWait()) {
       poll.awaitOnce(
@@ -222,22 +219,24 @@ final class ConsumerStream implements EventStream {
               min(committer.timeUntilDue(), timeUntilRevocation())));
       poll.fetch();
     }
-    ServiceResult<PollDelivery> result = ServiceResult.of(() -> poll.deliver());
-    if (result instanceof ServiceResult.Ok<PollDelivery>(PollDelivery delivery)) {
-      if (delivery.delivered().membership().revoking().isEmpty()) {
-        pendingRevocation = null;
-      } else if (pendingRevocation == null) {
-        pendingRevocation = new PendingRevocation(System.nanoTime(), committer.lastSent());
+    PollDelivery delivery;
+    try {
+      delivery = poll.deliver();
+    } catch (ServiceException e) {
+      if (poll.status() != PollStatus.REPOSITIONED) {
+        throw e;
       }
-      committer.updateMembership(delivery.delivered().membership());
-      committer.commitIfDue();
-      return result.orThrow();
+      return pollOnce(remainingWait); // After a concurrent seek, retry with a new poll.
     }
-    // After a concurrent seek, retry with a new poll.
-    if (poll.status() == PollStatus.REPOSITIONED) {
-      return pollOnce(remainingWait);
+    Membership membership = delivery.delivered().membership();
+    if (membership.revoking().isEmpty()) {
+      pendingRevocation = null;
+    } else if (pendingRevocation == null) {
+      pendingRevocation = new PendingRevocation(System.nanoTime(), committer.lastSent());
     }
-    return result.orThrow();
+    committer.updateMembership(membership);
+    committer.commitIfDue();
+    return delivery;
   }
 
   /**
@@ -260,23 +259,18 @@ final class ConsumerStream implements EventStream {
    * Replaces the current poll, for example after a rebalance, a coordinator change or a seek. The
    * new poll also completes any pending revocation.
    */
-  private Optional<ServiceError> restartPoll() {
+  private void restartPoll() {
     if (pendingRevocation != null) {
       committer.commitBeforeRevocation(
           pendingRevocation.lastSent(), pendingRevocation.requestedAtNanos());
       pendingRevocation = null;
     }
     GroupRequest.Poll request = pollRequest(consumerRef, List.of(), Optional.empty(), lastCursor);
-    return switch (ServiceResult.of(() -> poll.beginNext(request))) {
-      case ServiceResult.Ok<MemberPoll>(MemberPoll newPoll) -> {
-        MemberPoll previousPoll = poll;
-        newPoll.register();
-        poll = newPoll;
-        previousPoll.close();
-        yield Optional.empty();
-      }
-      case ServiceResult.Rejected<MemberPoll>(ServiceError error) -> Optional.of(error);
-    };
+    MemberPoll previousPoll = poll;
+    MemberPoll newPoll = previousPoll.beginNext(request);
+    newPoll.register();
+    poll = newPoll;
+    previousPoll.close();
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.ottla.service.consumer.stream;
 
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollResult.Skipped;
@@ -42,7 +43,9 @@ public interface EventStream extends AutoCloseable {
   /**
    * Returns the next chunk, blocking until an event is available or {@code maxWait} expires. The
    * caller must already have sent the previous chunk to the client. Transient failures such as
-   * leader changes are retried internally; a returned error terminates the stream.
+   * leader changes are retried internally.
+   *
+   * @throws ServiceException the error that terminates the stream
    */
   Chunk next(Duration maxWait) throws InterruptedException;
 

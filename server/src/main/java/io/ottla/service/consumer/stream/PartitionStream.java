@@ -2,8 +2,7 @@ package io.ottla.service.consumer.stream;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.consumer.poll.PollResult.NamedPartition;
@@ -88,32 +87,29 @@ final class PartitionStream implements EventStream {
     }
     while (true) {
       Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
-      switch (ServiceResult.of(
-          () -> tailer.next(lostOffset.isPresent() ? Duration.ZERO : remaining))) {
-        case ServiceResult.Ok<FetchResult>(FetchResult result) -> {
-          if (lostOffset.isPresent()) {
-            // The result only tells where the stream starts again.
-            return skipTo(result.startOffset());
-          }
-          return toChunk(result);
+      try {
+        if (lostOffset.isPresent()) {
+          // The result only tells where the stream starts again.
+          return skipTo(tailer.next(Duration.ZERO).startOffset());
         }
-        case ServiceResult.Rejected<FetchResult>(ServiceError error)
-            when isResumed && error.code() == ErrorCode.OFFSET_BEYOND_END ->
-            lostOffset = tailer.restart();
-        case ServiceResult.Rejected<FetchResult>(ServiceError error) -> {
-          for (ErrorDetail detail : error.attributes()) {
-            if (detail instanceof ErrorDetail.StartOffset(long startOffset)) {
-              return skipTo(startOffset);
-            }
-          }
-          if (!error.code().retriable()) {
-            throw error.exception();
-          }
-          if (cancelled || !remaining.isPositive()) {
-            return emptyChunk;
-          }
-          tailer.backOff();
+        return toChunk(tailer.next(remaining));
+      } catch (ServiceException e) {
+        if (isResumed && e.code() == ErrorCode.OFFSET_BEYOND_END) {
+          lostOffset = tailer.restart();
+          continue;
         }
+        for (ErrorDetail detail : e.error().attributes()) {
+          if (detail instanceof ErrorDetail.StartOffset(long startOffset)) {
+            return skipTo(startOffset);
+          }
+        }
+        if (!e.code().retriable()) {
+          throw e;
+        }
+        if (cancelled || !remaining.isPositive()) {
+          return emptyChunk;
+        }
+        tailer.backOff();
       }
     }
   }

@@ -1,6 +1,6 @@
 package io.ottla.service.consumer.stream;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollEvents;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
@@ -225,22 +225,19 @@ final class StreamAutoCommitter {
     return cursor.withPositions(positions);
   }
 
-  /**
-   * Commits the cursor. Errors are ignored: either the next commit covers these events, or they are
-   * redelivered.
-   */
   private void commit(Cursor cursor) {
-    if (!cursor.positions().isEmpty()) {
-      var request =
-          new GroupRequest.CommitCursor(
-              consumerRef.consumer().group(), consumerRef.memberId(), cursor);
-      ServiceResult.of(
-          () ->
-              runtime.decide(
-                  context ->
-                      context
-                          .http()
-                          .commit(request, context.topics(), context.bounds(), context.nowMs())));
+    if (cursor.positions().isEmpty()) {
+      return;
+    }
+    var request =
+        new GroupRequest.CommitCursor(
+            consumerRef.consumer().group(), consumerRef.memberId(), cursor);
+    try {
+      runtime.decide(
+          context ->
+              context.http().commit(request, context.topics(), context.bounds(), context.nowMs()));
+    } catch (ServiceException e) {
+      // Either the next commit covers these events, or they are redelivered.
     }
   }
 }

@@ -2,8 +2,7 @@ package io.ottla.service.consumer.stream;
 
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollRequest;
 import io.ottla.service.consumer.poll.PollResolver;
 import io.ottla.service.consumer.poll.TopicTailer;
@@ -66,15 +65,16 @@ public final class StreamEvents {
    */
   public EventStream open(PollRequest request) {
     Optional<Cursor> cursor = request.cursor().flatMap(Cursor::decode);
-    ServiceResult<EventStream> result = ServiceResult.of(() -> open(request, cursor));
-    boolean mayCreateConsumer =
-        cursor.isPresent() && request.consumerId().isEmpty() && request.topic().isPresent();
-    if (mayCreateConsumer
-        && result instanceof ServiceResult.Rejected<EventStream>(ServiceError error)
-        && error.code() == ErrorCode.CONSUMER_NOT_FOUND) {
+    try {
+      return open(request, cursor);
+    } catch (ServiceException e) {
+      boolean mayCreateConsumer =
+          cursor.isPresent() && request.consumerId().isEmpty() && request.topic().isPresent();
+      if (!mayCreateConsumer || e.code() != ErrorCode.CONSUMER_NOT_FOUND) {
+        throw e;
+      }
       return open(request.withoutCursor(), cursor);
     }
-    return result.orThrow();
   }
 
   private EventStream open(PollRequest request, Optional<Cursor> clientCursor) {

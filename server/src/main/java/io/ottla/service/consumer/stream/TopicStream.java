@@ -1,6 +1,6 @@
 package io.ottla.service.consumer.stream;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollTopic.TopicEvents;
 import io.ottla.service.consumer.poll.TopicTailer;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
@@ -44,16 +44,16 @@ final class TopicStream implements EventStream {
     if (shouldLinger) {
       linger.await(lastChunkNanos);
     }
-    ServiceResult<TopicEvents> result = ServiceResult.of(() -> tailer.next(maxWait));
-    if (result instanceof ServiceResult.Rejected<TopicEvents>(var error)
-        && error.code().retriable()) {
+    TopicEvents events;
+    try {
+      events = tailer.next(maxWait);
+    } catch (ServiceException e) {
+      if (!e.code().retriable()) {
+        throw e;
+      }
       Thread.sleep(RETRY_BACKOFF);
       return new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
     }
-    return toChunk(result.orThrow());
-  }
-
-  private Chunk toChunk(TopicEvents events) {
     shouldLinger = !events.records().isEmpty() && !events.isFull();
     if (!events.records().isEmpty()) {
       lastChunkNanos = System.nanoTime();
