@@ -6,7 +6,7 @@ import io.ottla.cluster.api.TextKeys;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.fetch.ReadResolver;
@@ -53,69 +53,20 @@ public final class SearchEvents {
   /**
    * Starts a search, or resumes it if the request has a cursor. Blocks while scanning.
    *
-   * @return a page of matches, or an error if the topic, partition or cursor is invalid or a
-   *     partition is unavailable
+   * @return a page of matches
+   * @throws ServiceException if the topic, partition or cursor is invalid or a partition is
+   *     unavailable
    */
   public SearchResult search(SearchRequest request) {
-    ReadableTopic found = resolver.topic(request.cluster(), request.topic(), request.expression());
     ReadableTopic topicRef =
-        request.isPlainTextKey()
-            ? ServiceResult.ofVoid(
-                    () -> TextKeys.validate(found.cluster().view(), found.topic(), "key"))
-                .map(_ -> found)
-                .orThrow()
-            : found;
-    Optional<SearchCursor> cursor = request.cursor().flatMap(SearchCursor::decode);
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(() -> validate(topicRef.topic(), request, cursor));
-    if (error.isPresent()) {
-      throw error.get().exception();
-    }
-    return search(topicRef, request, cursor);
-  }
-
-  private static void validate(Topic topic, SearchRequest request, Optional<SearchCursor> cursor) {
-    if (request.partition().isPresent()) {
-      ConsumerLookup.validatePartition(topic, request.partition().getAsInt());
-    }
-    if (request.cursor().isEmpty()) {
-
-      return;
-    }
-    if (cursor.isEmpty()) {
-      throw ServiceError.invalid(
-              "cursor", "the cursor is invalid: use the cursor from a search response")
-          .exception();
-    }
-    if (!cursor.get().topicId().equals(topic.id())) {
-      throw ServiceError.of(
-              ErrorCode.TOPIC_NOT_FOUND,
-              ("the cursor belongs to another topic, or topic %s was recreated: start a new"
-                      + " search")
-                  .formatted(topic.name()))
-          .inField("cursor")
-          .exception();
-    }
-    if (cursor.get().filterHash() != request.filterHash()
-        || !hasValidPartitionCount(cursor.get(), topic, request)) {
-      throw ServiceError.invalid(
-              "cursor", "the cursor belongs to a search with different filters: start a new search")
-          .exception();
-    }
-  }
-
-  private static boolean hasValidPartitionCount(
-      SearchCursor cursor, Topic topic, SearchRequest request) {
-    int offsetsPerPartition = SearchPlan.offsetsPerPartition(request.filter());
-    int partitions = cursor.offsets().size() / offsetsPerPartition;
-    return cursor.offsets().size() % offsetsPerPartition == 0
-        && partitions >= 1
-        && partitions <= (request.partition().isPresent() ? 1 : topic.partitions());
-  }
-
-  private SearchResult search(
-      ReadableTopic topicRef, SearchRequest request, Optional<SearchCursor> cursor) {
+        resolver.topic(request.cluster(), request.topic(), request.expression());
     Topic topic = topicRef.topic();
+    if (request.isPlainTextKey()) {
+      TextKeys.validate(topicRef.cluster().view(), topic, "key");
+    }
+    request.partition().ifPresent(partition -> ConsumerLookup.validatePartition(topic, partition));
+    Optional<SearchCursor> cursor =
+        request.cursor().map(text -> decodeCursor(text, topic, request));
     int firstPartition = request.partition().orElse(0);
     int partitionCount =
         cursor
@@ -131,7 +82,10 @@ public final class SearchEvents {
       fromLeaders &= leader.isPresent();
       Optional<PartitionReader> reader = leader.or(group::mostRecentReader);
       if (reader.isEmpty()) {
-        throw group.readBarrierError().orElseGet(() -> unavailableError(topicRef)).exception();
+        throw group
+            .readBarrierError()
+            .map(ServiceError::exception)
+            .orElseGet(() -> unavailable(topicRef));
       }
       partitions.add(new SearchChunk.PartitionSource(reader.get(), topic.id(), partition));
     }
@@ -150,8 +104,41 @@ public final class SearchEvents {
     } catch (BucketUnavailableException e) {
       throw TieredTopics.toError(e).exception();
     } catch (IOException e) {
-      throw unavailableError(topicRef).exception();
+      throw unavailable(topicRef);
     }
+  }
+
+  private static SearchCursor decodeCursor(String text, Topic topic, SearchRequest request) {
+    SearchCursor cursor = SearchCursor.decode(text).orElse(null);
+    if (cursor == null) {
+      throw ServiceError.invalid(
+              "cursor", "the cursor is invalid: use the cursor from a search response")
+          .exception();
+    }
+    if (!cursor.topicId().equals(topic.id())) {
+      throw ServiceError.of(
+              ErrorCode.TOPIC_NOT_FOUND,
+              "the cursor belongs to another topic, or topic %s was recreated: start a new search"
+                  .formatted(topic.name()))
+          .inField("cursor")
+          .exception();
+    }
+    if (cursor.filterHash() != request.filterHash()
+        || !hasValidPartitionCount(cursor, topic, request)) {
+      throw ServiceError.invalid(
+              "cursor", "the cursor belongs to a search with different filters: start a new search")
+          .exception();
+    }
+    return cursor;
+  }
+
+  private static boolean hasValidPartitionCount(
+      SearchCursor cursor, Topic topic, SearchRequest request) {
+    int offsetsPerPartition = SearchPlan.offsetsPerPartition(request.filter());
+    int partitions = cursor.offsets().size() / offsetsPerPartition;
+    return cursor.offsets().size() % offsetsPerPartition == 0
+        && partitions >= 1
+        && partitions <= (request.partition().isPresent() ? 1 : topic.partitions());
   }
 
   private SearchResult run(
@@ -195,12 +182,16 @@ public final class SearchEvents {
   }
 
   /**
-   * Returns the error for an unreadable partition: either its cluster or topic was deleted, or it
-   * has no leader.
+   * Returns the rejection for an unreadable partition: either its cluster or topic was deleted, or
+   * it has no leader.
    */
-  private ServiceError unavailableError(ReadableTopic topicRef) {
+  private ServiceException unavailable(ReadableTopic topicRef) {
     Topic topic = topicRef.topic();
-    return ServiceResult.errorOf(() -> resolver.checkDeleted(topicRef.cluster(), topic))
-        .orElseGet(() -> CoordinatorErrors.noLeader("a partition of topic " + topic.name()));
+    try {
+      resolver.checkDeleted(topicRef.cluster(), topic);
+    } catch (ServiceException e) {
+      return e;
+    }
+    return CoordinatorErrors.noLeader("a partition of topic " + topic.name()).exception();
   }
 }
