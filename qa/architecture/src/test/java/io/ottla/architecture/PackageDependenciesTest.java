@@ -42,6 +42,7 @@ class PackageDependenciesTest {
    */
   private static final Map<String, List<String>> ALLOWED_IMPORTS =
       Map.ofEntries(
+          allow("platform.codec", "platform.memory"),
           allow("platform.concurrent"),
           allow("platform.http"),
           allow("platform.json", "platform.memory"),
@@ -52,7 +53,7 @@ class PackageDependenciesTest {
           allow("platform.stability"),
           allow("platform.yaml"),
           allow("platform.disk", "platform.metrics"),
-          allow("platform.time", "platform.disk"),
+          allow("platform.time", "platform.codec platform.disk"),
           allow(
               "security",
               "platform.concurrent platform.disk platform.json platform.memory platform.result"),
@@ -60,18 +61,25 @@ class PackageDependenciesTest {
           allow("storage.segment", "platform.disk platform.memory storage.record"),
           allow(
               "storage.log",
-              "platform.concurrent platform.disk platform.memory storage.record storage.segment"),
+              "platform.codec platform.concurrent platform.disk platform.memory",
+              "storage.record storage.segment"),
           allow("storage.index", "platform.disk"),
           allow("storage.topic"),
           allow("storage.catalog"),
           allow("storage.bucket", "platform.concurrent platform.disk"),
-          allow("replication", "platform.concurrent platform.disk platform.metrics platform.time"),
+          allow(
+              "replication",
+              "platform.codec platform.concurrent platform.disk platform.metrics platform.time"),
           allow("replication.rpc", "platform.concurrent platform.json platform.memory security"),
           allow("content.filter", "platform.memory platform.result storage.record content.schema"),
           allow("content.schema", "platform.memory"),
           allow("state.limit", "platform.result"),
-          allow("state.group", "platform.json platform.memory security.authorization state.limit"),
-          allow("state.queue", "platform.memory platform.time state.limit storage.record"),
+          allow(
+              "state.group",
+              "platform.codec platform.json platform.memory security.authorization state.limit"),
+          allow(
+              "state.queue",
+              "platform.codec platform.memory platform.time state.limit storage.record"),
           allow("state.schema", "security.authorization"),
           allow(
               "state.metadata",

@@ -30,7 +30,7 @@ public record AccumulatorLimits(
    * An upper bound on the overhead per append: command header, producer dedup token and batch
    * header.
    */
-  static final int COMMAND_OVERHEAD_BYTES = 224;
+  static final int COMMAND_OVERHEAD_BYTES = 232;
 
   public AccumulatorLimits {
     if (maxAppendBytes + COMMAND_OVERHEAD_BYTES > ReplicationGroup.MAX_PAYLOAD_BYTES

@@ -1,6 +1,9 @@
 package io.ottla.cluster.archive;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.replication.api.Entry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,19 +12,14 @@ import java.util.List;
 /**
  * An object with committed journal entries of the groups that one node leads. Immutable.
  *
- * <pre>{@code
- * for each entry, big-endian:
- *   int group | long index | long term | long appendTimeMs | long wallTimeMs
- *   | int payloadBytes | payload
- * }</pre>
- *
- * The referencing restore point provides the checksum and the format level.
+ * <p>It is a sequence of entries, each with the number of its group, in the format that {@link
+ * RecordCodecs} derives. The referencing restore point provides the checksum and the format level.
  *
  * @param ranges at most one for each group
  */
 public record WalObject(
     @JsonProperty("object") ObjectRef object, @JsonProperty("ranges") List<Range> ranges) {
-  private static final int HEADER_BYTES = 2 * Integer.BYTES + 4 * Long.BYTES;
+  private static final BinaryCodec<GroupEntry> CODEC = RecordCodecs.of(GroupEntry.class);
 
   private static final int RANGE_HEAP_BYTES = 48;
 
@@ -47,6 +45,8 @@ public record WalObject(
       @JsonProperty("last_index") long lastIndex,
       @JsonProperty("size_bytes") long sizeBytes) {}
 
+  private record GroupEntry(int group, Entry entry) {}
+
   /** Receives the entries of each group in journal order. */
   @FunctionalInterface
   public interface EntryConsumer {
@@ -55,37 +55,19 @@ public record WalObject(
 
   /** Returns the bytes that represent an entry in an object. */
   public static byte[] encode(int group, Entry entry) {
-    ByteBuffer payload = entry.payload().duplicate();
-    return ByteBuffer.allocate(HEADER_BYTES + payload.remaining())
-        .putInt(group)
-        .putLong(entry.index())
-        .putLong(entry.term())
-        .putLong(entry.appendTimeMs())
-        .putLong(entry.wallTimeMs())
-        .putInt(payload.remaining())
-        .put(payload)
-        .array();
+    return CODEC.encode(new GroupEntry(group, entry));
   }
 
   void decode(byte[] bytes, EntryConsumer consumer) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(bytes).asReadOnlyBuffer();
-    while (in.remaining() >= HEADER_BYTES) {
-      int group = in.getInt();
-      long index = in.getLong();
-      long term = in.getLong();
-      long appendTimeMs = in.getLong();
-      long wallTimeMs = in.getLong();
-      int payloadBytes = in.getInt();
-      if (payloadBytes < 0 || payloadBytes > in.remaining()) {
-        throw new DamagedArchiveException(object.key(), "ends within an entry");
+    while (in.hasRemaining()) {
+      GroupEntry next;
+      try {
+        next = CODEC.read(in);
+      } catch (CorruptEntryException e) {
+        throw new DamagedArchiveException(object.key(), "ends within an entry", e);
       }
-      consumer.accept(
-          group,
-          new Entry(index, term, appendTimeMs, wallTimeMs, in.slice(in.position(), payloadBytes)));
-      in.position(in.position() + payloadBytes);
-    }
-    if (in.hasRemaining()) {
-      throw new DamagedArchiveException(object.key(), "ends within the header of an entry");
+      consumer.accept(next.group(), next.entry());
     }
   }
 }

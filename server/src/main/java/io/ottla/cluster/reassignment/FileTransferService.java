@@ -1,23 +1,24 @@
 package io.ottla.cluster.reassignment;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.replication.copy.TransferFile;
 import io.ottla.replication.copy.TransferSource;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
  * Serves a {@link TransferSource} to a node that copies broker directories. Thread-safe.
  *
- * <p>Each request starts with the file list id as an i32:
+ * <p>Each request is a {@link ChunkRequest}:
  *
  * <pre>{@code
- * kind       remaining fields                          response
- * FILES      i32 position                              file list chunk; empty at the end
- * READ       i32 file | i64 position | i32 max bytes   file content
- * CHECKSUM   i32 file | i64 position | i32 length      i32 CRC-32
+ * kind       response
+ * FILES      a chunk of the file list, whatever the file index; empty at the end
+ * READ       file content
+ * CHECKSUM   i32 CRC-32
  * }</pre>
  */
 public record FileTransferService(TransferSource source) implements PeerService {
@@ -26,6 +27,16 @@ public record FileTransferService(TransferSource source) implements PeerService 
   static final int CHECKSUM = 3;
 
   private static final int MAX_REQUEST_BYTES = 3 * Integer.BYTES + Long.BYTES;
+
+  /** A part of a file, or of the file list. Its position and length are clamped. */
+  record ChunkRequest(int fileListId, int fileIndex, long positionBytes, int lengthBytes) {
+    static final BinaryCodec<ChunkRequest> CODEC = RecordCodecs.of(ChunkRequest.class);
+
+    ChunkRequest {
+      positionBytes = Math.max(0, positionBytes);
+      lengthBytes = Math.clamp(lengthBytes, 0, TransferSource.CHUNK_BYTES);
+    }
+  }
 
   /**
    * Returns the service name for a single-node migration. The deployment id changes with every
@@ -49,37 +60,30 @@ public record FileTransferService(TransferSource source) implements PeerService 
   @Override
   public ConnectionHandler newHandler() {
     return request -> {
-      ByteBuffer body = request.body();
-      int minBytes = request.kind() != FILES ? MAX_REQUEST_BYTES : 2 * Integer.BYTES;
-      if (body.remaining() < minBytes) {
-        throw new IOException("request is too short: " + body.remaining() + " bytes");
-      }
-      int fileListId = body.getInt();
-      int fileOrPosition = body.getInt();
+      ChunkRequest chunk = ChunkRequest.CODEC.decode(request.body());
       return switch (request.kind()) {
-        case FILES -> files(fileListId, fileOrPosition);
-        case READ -> read(fileListId, fileOrPosition, body.getLong(), body.getInt());
-        case CHECKSUM -> checksum(fileListId, fileOrPosition, body.getLong(), body.getInt());
+        case FILES -> files(chunk);
+        case READ -> read(chunk);
+        case CHECKSUM -> checksum(chunk);
         default -> throw new IOException("unknown request kind " + request.kind());
       };
     };
   }
 
-  private Frame files(int fileListId, int position) throws IOException {
-    byte[] fileList = TransferFile.toBytes(source.files(fileListId));
-    int start = Math.clamp(position, 0, fileList.length);
-    int count = Math.min(TransferSource.CHUNK_BYTES, fileList.length - start);
+  private Frame files(ChunkRequest chunk) throws IOException {
+    byte[] fileList = TransferFile.toBytes(source.files(chunk.fileListId));
+    int start = Math.clamp(chunk.positionBytes, 0, fileList.length);
+    int count = Math.min(chunk.lengthBytes, fileList.length - start);
     Frame response = Frame.allocate(FILES, count);
     response.body().put(fileList, start, count);
     return response;
   }
 
-  private Frame read(int fileListId, int fileIndex, long position, int maxBytes)
-      throws IOException {
-    int length = Math.clamp(maxBytes, 0, TransferSource.CHUNK_BYTES);
-    Frame response = Frame.allocate(READ, length);
-    int count = source.read(fileListId, fileIndex, response.body(), Math.max(0, position));
-    if (count == length) {
+  private Frame read(ChunkRequest chunk) throws IOException {
+    Frame response = Frame.allocate(READ, chunk.lengthBytes);
+    int count =
+        source.read(chunk.fileListId, chunk.fileIndex, response.body(), chunk.positionBytes);
+    if (count == chunk.lengthBytes) {
       return response;
     }
     byte[] partial = new byte[count];
@@ -87,17 +91,11 @@ public record FileTransferService(TransferSource source) implements PeerService 
     return Frame.of(READ, partial);
   }
 
-  private Frame checksum(int fileListId, int fileIndex, long position, int lengthBytes)
-      throws IOException {
+  private Frame checksum(ChunkRequest chunk) throws IOException {
+    int checksum =
+        source.checksum(chunk.fileListId, chunk.fileIndex, chunk.positionBytes, chunk.lengthBytes);
     Frame response = Frame.allocate(CHECKSUM, Integer.BYTES);
-    response
-        .body()
-        .putInt(
-            source.checksum(
-                fileListId,
-                fileIndex,
-                Math.max(0, position),
-                Math.clamp(lengthBytes, 0, TransferSource.CHUNK_BYTES)));
+    response.body().putInt(checksum);
     return response;
   }
 }

@@ -1,5 +1,6 @@
 package io.ottla.cluster.reassignment;
 
+import io.ottla.cluster.reassignment.FileTransferService.ChunkRequest;
 import io.ottla.replication.copy.TransferFile;
 import io.ottla.replication.copy.TransferSource;
 import io.ottla.replication.rpc.Frame;
@@ -27,9 +28,8 @@ public final class RemoteTransferSource implements TransferSource {
   public List<TransferFile> files(int fileListId) throws IOException {
     ByteArrayOutputStream fileList = new ByteArrayOutputStream();
     while (true) {
-      Frame request = Frame.allocate(FileTransferService.FILES, 2 * Integer.BYTES);
-      request.body().putInt(fileListId).putInt(fileList.size());
-      ByteBuffer chunk = connection.call(request, READ_TIMEOUT).body();
+      var request = new ChunkRequest(fileListId, 0, fileList.size(), CHUNK_BYTES);
+      ByteBuffer chunk = call(FileTransferService.FILES, request);
       if (!chunk.hasRemaining()) {
         return TransferFile.parse(fileList.toByteArray());
       }
@@ -42,14 +42,8 @@ public final class RemoteTransferSource implements TransferSource {
   @Override
   public int read(int fileListId, int fileIndex, ByteBuffer target, long positionBytes)
       throws IOException {
-    Frame request = Frame.allocate(FileTransferService.READ, 3 * Integer.BYTES + Long.BYTES);
-    request
-        .body()
-        .putInt(fileListId)
-        .putInt(fileIndex)
-        .putLong(positionBytes)
-        .putInt(target.remaining());
-    ByteBuffer response = connection.call(request, READ_TIMEOUT).body();
+    var request = new ChunkRequest(fileListId, fileIndex, positionBytes, target.remaining());
+    ByteBuffer response = call(FileTransferService.READ, request);
     int count = response.remaining();
     if (count > target.remaining()) {
       throw new IOException("received more bytes than requested: " + count);
@@ -61,9 +55,12 @@ public final class RemoteTransferSource implements TransferSource {
   @Override
   public int checksum(int fileListId, int fileIndex, long positionBytes, int lengthBytes)
       throws IOException {
-    Frame request = Frame.allocate(FileTransferService.CHECKSUM, 3 * Integer.BYTES + Long.BYTES);
-    request.body().putInt(fileListId).putInt(fileIndex).putLong(positionBytes).putInt(lengthBytes);
-    return connection.call(request, READ_TIMEOUT).body().getInt();
+    var request = new ChunkRequest(fileListId, fileIndex, positionBytes, lengthBytes);
+    return call(FileTransferService.CHECKSUM, request).getInt();
+  }
+
+  private ByteBuffer call(int kind, ChunkRequest request) throws IOException {
+    return connection.call(Frame.of(kind, ChunkRequest.CODEC.encode(request)), READ_TIMEOUT).body();
   }
 
   @Override

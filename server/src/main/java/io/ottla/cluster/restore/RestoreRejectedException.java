@@ -2,12 +2,12 @@ package io.ottla.cluster.restore;
 
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.archive.UnsupportedArchiveException;
+import io.ottla.platform.codec.CorruptEntryException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.copy.DiskReserveException;
-import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.storage.bucket.BucketException;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.BucketUnavailableException;

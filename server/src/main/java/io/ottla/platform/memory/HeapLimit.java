@@ -1,6 +1,5 @@
 package io.ottla.platform.memory;
 
-import java.io.DataInput;
 import java.io.IOException;
 
 /**
@@ -71,12 +70,5 @@ public final class HeapLimit {
         throw new ExceededException();
       }
     }
-  }
-
-  /** Reads the number of elements that follow as an {@code int}, and charges for all of them. */
-  public static int readCount(DataInput in, int elementHeapBytes) throws IOException {
-    int count = in.readInt();
-    charge((long) count * elementHeapBytes);
-    return count;
   }
 }

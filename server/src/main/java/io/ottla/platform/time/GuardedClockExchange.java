@@ -1,5 +1,7 @@
 package io.ottla.platform.time;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -13,13 +15,11 @@ import java.util.concurrent.TimeUnit;
  * Keeps the guarded clocks that several nodes have for one cluster together, so that all measure
  * the same ages. Each node reports its times, and a clock that is behind a report catches up. A
  * report is older than its receipt, so the exchange never advances the fastest clock. Thread-safe.
- *
- * <pre>{@code
- * report, for each cluster:  long id msb, lsb | long guardedMs
- * }</pre>
  */
 public final class GuardedClockExchange {
-  private static final int BYTES_PER_CLUSTER = 3 * Long.BYTES;
+  /** A report has the guarded time in milliseconds, by cluster id. */
+  private static final BinaryCodec<Map<UUID, Long>> REPORT =
+      RecordCodecs.mapOf(UUID.class, Long.class);
 
   private final Map<UUID, GuardedClock> clocksByCluster = new ConcurrentHashMap<>();
   private final Map<String, Report> reportsByPeer = new ConcurrentHashMap<>();
@@ -50,14 +50,9 @@ public final class GuardedClockExchange {
 
   /** Returns the report of this node. */
   public ByteBuffer report() {
-    Map<UUID, GuardedClock> clocks = Map.copyOf(clocksByCluster);
-    ByteBuffer out = ByteBuffer.allocate(clocks.size() * BYTES_PER_CLUSTER);
-    clocks.forEach(
-        (id, clock) ->
-            out.putLong(id.getMostSignificantBits())
-                .putLong(id.getLeastSignificantBits())
-                .putLong(clock.millis()));
-    return out.flip();
+    Map<UUID, Long> timesMs = new HashMap<>();
+    clocksByCluster.forEach((id, clock) -> timesMs.put(id, clock.millis()));
+    return ByteBuffer.wrap(REPORT.encode(timesMs));
   }
 
   /**
@@ -66,13 +61,7 @@ public final class GuardedClockExchange {
    * @throws IOException if it is malformed
    */
   public void onReport(String peer, ByteBuffer report) throws IOException {
-    if (report.remaining() % BYTES_PER_CLUSTER != 0) {
-      throw new IOException("malformed report of guarded times: sizeBytes=" + report.remaining());
-    }
-    Map<UUID, Long> timesMs = new HashMap<>();
-    while (report.hasRemaining()) {
-      timesMs.put(new UUID(report.getLong(), report.getLong()), report.getLong());
-    }
+    Map<UUID, Long> timesMs = REPORT.decode(report);
     reportsByPeer.put(peer, new Report(timesMs, System.nanoTime()));
     clocksByCluster.values().forEach(GuardedClock::addDeferredDowntime);
     clocksByCluster.forEach(

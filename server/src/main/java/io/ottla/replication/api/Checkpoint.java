@@ -1,11 +1,13 @@
 package io.ottla.replication.api;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.RecordCodecs;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -61,6 +63,16 @@ public record Checkpoint(
 
   private static final int MAGIC = 0x4f54434b;
   private static final int VERSION = 1;
+  private static final BinaryCodec<Header> HEADER = RecordCodecs.of(Header.class);
+  private static final BinaryCodec<PinnedFile> FILE =
+      RecordCodecs.of(
+          PinnedFile.class,
+          BinaryCodec.of(
+              Path.class,
+              (path, out) -> out.putString(path.toString()),
+              in -> Path.of(StandardCodecs.readString(in))));
+
+  private record Header(int magic, int version, UUID group, long term, long index, int fileCount) {}
 
   /** Serializes the checkpoint into one array. */
   public byte[] toBytes() throws IOException {
@@ -72,21 +84,13 @@ public record Checkpoint(
 
   /** Serializes the checkpoint without copying its state, which can be tens of megabytes. */
   public List<ByteBuffer> toBuffers() throws IOException {
-    ByteArrayOutputStream header = new ByteArrayOutputStream();
-    DataOutputStream out = new DataOutputStream(header);
-    out.writeInt(MAGIC);
-    out.writeInt(VERSION);
-    out.writeLong(group.getMostSignificantBits());
-    out.writeLong(group.getLeastSignificantBits());
-    out.writeLong(term);
-    out.writeLong(index);
-    out.writeInt(files.size());
-    for (PinnedFile file : files) {
-      out.writeUTF(file.path().toString());
-      out.writeLong(file.lengthBytes());
-    }
-    out.writeInt(state.remaining());
-    byte[] headerBytes = header.toByteArray();
+    byte[] headerBytes =
+        BinaryWriter.encode(
+            out -> {
+              HEADER.write(new Header(MAGIC, VERSION, group, term, index, files.size()), out);
+              files.forEach(file -> FILE.write(file, out));
+              out.putInt(state.remaining());
+            });
     CRC32C checksum = new CRC32C();
     checksum.update(headerBytes);
     checksum.update(state.duplicate());
@@ -136,33 +140,20 @@ public record Checkpoint(
   }
 
   private static Optional<Checkpoint> parseBody(UUID group, byte[] bytes, long maxFiles) {
-    int bodyBytes = bytes.length - Integer.BYTES;
-    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes, 0, bodyBytes))) {
-      if (in.readInt() != MAGIC || in.readInt() != VERSION) {
-        return Optional.empty();
-      }
-      UUID id = new UUID(in.readLong(), in.readLong());
-      long term = in.readLong();
-      long index = in.readLong();
-      int fileCount = in.readInt();
-      if (fileCount < 0 || fileCount > maxFiles) {
+    ByteBuffer in = ByteBuffer.wrap(bytes, 0, bytes.length - Integer.BYTES);
+    try {
+      Header header = HEADER.read(in);
+      if (header.version != VERSION || header.fileCount < 0 || header.fileCount > maxFiles) {
         return Optional.empty();
       }
       List<PinnedFile> files = new ArrayList<>();
-      for (int i = 0; i < fileCount; i++) {
-        files.add(new PinnedFile(Path.of(in.readUTF()), in.readLong()));
+      while (files.size() < header.fileCount) {
+        files.add(FILE.read(in));
       }
-      int stateBytes = in.readInt();
-      return id.equals(group) && stateBytes == in.available()
-          ? Optional.of(
-              new Checkpoint(
-                  id,
-                  term,
-                  index,
-                  files,
-                  ByteBuffer.wrap(bytes).slice(bodyBytes - stateBytes, stateBytes)))
+      return header.group.equals(group) && in.getInt() == in.remaining()
+          ? Optional.of(new Checkpoint(group, header.term, header.index, files, in.slice()))
           : Optional.empty();
-    } catch (IOException | IllegalArgumentException e) {
+    } catch (CorruptEntryException | BufferUnderflowException e) {
       return Optional.empty();
     }
   }

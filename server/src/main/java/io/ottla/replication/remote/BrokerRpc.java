@@ -1,5 +1,7 @@
 package io.ottla.replication.remote;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.replication.rpc.Frame;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,30 +27,17 @@ enum BrokerRpc {
   APPEND(4),
   /** Fetches a {@link BrokerReport}. The request body is empty. */
   REPORT(5),
-  /**
-   * Triggers the rebuild of a replica. The request is {@code group i32 | term i64 | index i64}.
-   * Term and index identify an entry that the replica acked and lost, or are 0 and -1 if it is only
-   * lagging.
-   */
+  /** Triggers the rebuild of a replica with a {@link RebuildRequest}. */
   REBUILD(6),
   /**
-   * Leases a checkpoint as a rebuild source. Term and index identify the last known entry that the
-   * requesting replica may have acked.
-   *
-   * <pre>{@code
-   * request:  group i32 | requesting broker i32 | term i64 | index i64 | may have acked more u8
-   * response: lease id i64 (0 if there is no source) | checkpoint size i32
-   * }</pre>
+   * Leases a checkpoint as a rebuild source with a {@link SourceRequest}. The response is a {@link
+   * PinnedSources.SourceLease}, whose id is 0 if there is no source.
    */
   OPEN_SOURCE(7),
   /**
-   * Reads a chunk from a rebuild source. The status is 0 on success, 1 if the file no longer
-   * exists, and 2 if an earlier read of the same source is still blocked on the disk.
-   *
-   * <pre>{@code
-   * request:  lease id i64 | file number i32 | position i64 | max bytes i32
-   * response: status u8 | data
-   * }</pre>
+   * Reads from a rebuild source with a {@link ChunkRequest}. The response is {@code status u8 |
+   * data}. The status is 0 on success, 1 if the file no longer exists, and 2 if an earlier read of
+   * the same source is still blocked on the disk.
    */
   READ(8),
   /** Releases a rebuild source. The request is the lease id (i64). */
@@ -62,6 +51,24 @@ enum BrokerRpc {
 
   BrokerRpc(int kind) {
     this.kind = kind;
+  }
+
+  /**
+   * Term and index identify an entry that the replica acked and lost, or are 0 and -1 if it is only
+   * lagging.
+   */
+  record RebuildRequest(int group, long term, long index) {
+    static final BinaryCodec<RebuildRequest> CODEC = RecordCodecs.of(RebuildRequest.class);
+  }
+
+  /** Term and index identify the last known entry that the requesting replica may have acked. */
+  record SourceRequest(int group, int brokerId, long term, long index, boolean mayHaveAckedMore) {
+    static final BinaryCodec<SourceRequest> CODEC = RecordCodecs.of(SourceRequest.class);
+  }
+
+  /** See {@link PinnedSources#read}. */
+  record ChunkRequest(long leaseId, int fileNumber, long positionBytes, int maxBytes) {
+    static final BinaryCodec<ChunkRequest> CODEC = RecordCodecs.of(ChunkRequest.class);
   }
 
   static BrokerRpc of(Frame frame) throws IOException {

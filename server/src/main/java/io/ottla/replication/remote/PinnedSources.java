@@ -1,5 +1,7 @@
 package io.ottla.replication.remote;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.copy.CopyThrottler;
 import io.ottla.replication.copy.TransferSource;
@@ -65,7 +67,9 @@ final class PinnedSources {
   }
 
   /** The lease granted to a node that requested a rebuild source. */
-  record SourceLease(long id, int checkpointBytes) {}
+  record SourceLease(long id, int checkpointBytes) {
+    static final BinaryCodec<SourceLease> CODEC = RecordCodecs.of(SourceLease.class);
+  }
 
   PinnedSources() {
     this(LEASE_DURATION, System::nanoTime);

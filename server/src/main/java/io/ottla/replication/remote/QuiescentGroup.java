@@ -1,8 +1,7 @@
 package io.ottla.replication.remote;
 
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import java.util.List;
 import java.util.UUID;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -13,36 +12,21 @@ import org.apache.ratis.server.protocol.TermIndex;
  * <h2>Format of a broker's part of the node heartbeat</h2>
  *
  * <pre>{@code
- * request:  per quiescent group: group id 16 bytes | term i64 | last index i64
+ * request:  the list of quiescent groups
  * response: per quiescent group: acknowledged u8; then the BrokerReport
  * }</pre>
  *
- * @param lastEntry the leader's last entry, which is from its own term
+ * @param lastIndex the index of the leader's last entry, which is from its own term
  */
-record QuiescentGroup(UUID id, TermIndex lastEntry) {
-  private static final int BYTES = 4 * Long.BYTES;
+record QuiescentGroup(UUID id, long term, long lastIndex) {
+  static final BinaryCodec<List<QuiescentGroup>> LIST_CODEC =
+      RecordCodecs.listOf(QuiescentGroup.class);
 
-  static ByteBuffer encode(List<QuiescentGroup> groups) {
-    ByteBuffer request = ByteBuffer.allocate(groups.size() * BYTES);
-    for (QuiescentGroup group : groups) {
-      request
-          .putLong(group.id.getMostSignificantBits())
-          .putLong(group.id.getLeastSignificantBits())
-          .putLong(group.lastEntry.getTerm())
-          .putLong(group.lastEntry.getIndex());
-    }
-    return request.flip();
+  QuiescentGroup(UUID id, TermIndex lastEntry) {
+    this(id, lastEntry.getTerm(), lastEntry.getIndex());
   }
 
-  static List<QuiescentGroup> decode(ByteBuffer request) throws IOException {
-    if (request.remaining() % BYTES != 0) {
-      throw new IOException("the list of quiescent groups is truncated");
-    }
-    List<QuiescentGroup> groups = new ArrayList<>();
-    while (request.hasRemaining()) {
-      UUID id = new UUID(request.getLong(), request.getLong());
-      groups.add(new QuiescentGroup(id, TermIndex.valueOf(request.getLong(), request.getLong())));
-    }
-    return groups;
+  TermIndex lastEntry() {
+    return TermIndex.valueOf(term, lastIndex);
   }
 }

@@ -4,6 +4,9 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.journal.AckWatermark;
 import io.ottla.replication.journal.JournalScan;
+import io.ottla.replication.remote.BrokerRpc.ChunkRequest;
+import io.ottla.replication.remote.BrokerRpc.RebuildRequest;
+import io.ottla.replication.remote.BrokerRpc.SourceRequest;
 import io.ottla.replication.remote.PinnedSources.SourceLease;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerService;
@@ -95,8 +98,8 @@ public final class RaftInbox implements PeerService {
   @Override
   public ByteBuffer handleHeartbeat(ByteBuffer request, Executor background) throws IOException {
     LinkRpc endpoint = network.requireLocalEndpoint(brokerId);
-    List<QuiescentGroup> groups = QuiescentGroup.decode(request);
-    byte[] report = report().toBytes();
+    List<QuiescentGroup> groups = QuiescentGroup.LIST_CODEC.decode(request);
+    byte[] report = BrokerReport.CODEC.encode(report());
     ByteBuffer response = ByteBuffer.allocate(groups.size() + report.length);
     for (QuiescentGroup group : groups) {
       response.put((byte) (tryRepeatHeartbeat(endpoint, group, background) ? 1 : 0));
@@ -139,15 +142,13 @@ public final class RaftInbox implements PeerService {
             rpc.frame(
                 endpoint.startElection(StartLeaderElectionRequestProto.parseFrom(request.body())));
         case APPEND, HEARTBEAT -> throw new IllegalStateException("appends are asynchronous");
-        case REPORT -> rpc.frame(report().toBytes());
+        case REPORT -> rpc.frame(BrokerReport.CODEC.encode(report()));
         case REBUILD -> {
-          rebuild(BrokerRpc.body(request, Integer.BYTES + 2 * Long.BYTES));
+          rebuild(RebuildRequest.CODEC.decode(request.body()));
           yield rpc.frame(new byte[0]);
         }
-        case OPEN_SOURCE ->
-            rpc.frame(openSource(BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES + 1)));
-        case READ, CHECKSUM ->
-            rpc.frame(read(rpc, BrokerRpc.body(request, 2 * Integer.BYTES + 2 * Long.BYTES)));
+        case OPEN_SOURCE -> rpc.frame(openSource(SourceRequest.CODEC.decode(request.body())));
+        case READ, CHECKSUM -> rpc.frame(read(rpc, ChunkRequest.CODEC.decode(request.body())));
         case RELEASE -> {
           sources.release(BrokerRpc.body(request, Long.BYTES).getLong());
           yield rpc.frame(new byte[0]);
@@ -216,9 +217,9 @@ public final class RaftInbox implements PeerService {
             () -> new IOException("broker " + brokerId + " has no replica of group " + group));
   }
 
-  private void rebuild(ByteBuffer body) throws IOException {
-    int group = spec(body.getInt()).number();
-    TermIndex lostEntry = TermIndex.valueOf(body.getLong(), body.getLong());
+  private void rebuild(RebuildRequest request) throws IOException {
+    int group = spec(request.group()).number();
+    TermIndex lostEntry = TermIndex.valueOf(request.term(), request.index());
     if (lostEntry.equals(TermIndex.INITIAL_VALUE)) {
       broker().rebuildLagging(group);
     } else {
@@ -226,21 +227,16 @@ public final class RaftInbox implements PeerService {
     }
   }
 
-  private byte[] openSource(ByteBuffer body) throws IOException {
-    GroupSpec spec = spec(body.getInt());
-    int requesterId = body.getInt();
-    TermIndex journalEnd = TermIndex.valueOf(body.getLong(), body.getLong());
-    boolean mayHaveAckedMore = body.get() != 0;
-    if (mayHaveAckedMore) {
-      journalEnd = AckWatermark.max(journalEnd, fenceLateAcks(spec, requesterId));
+  private byte[] openSource(SourceRequest request) throws IOException {
+    GroupSpec spec = spec(request.group());
+    TermIndex journalEnd = TermIndex.valueOf(request.term(), request.index());
+    if (request.mayHaveAckedMore()) {
+      journalEnd = AckWatermark.max(journalEnd, fenceLateAcks(spec, request.brokerId()));
     }
     Optional<ReplicaSource> source =
-        broker().openSource(spec.number(), new Requirement(journalEnd, mayHaveAckedMore));
+        broker().openSource(spec.number(), new Requirement(journalEnd, request.mayHaveAckedMore()));
     SourceLease lease = source.isPresent() ? sources.add(source.get()) : new SourceLease(0, 0);
-    return ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
-        .putLong(lease.id())
-        .putInt(lease.checkpointBytes())
-        .array();
+    return SourceLease.CODEC.encode(lease);
   }
 
   /**
@@ -263,16 +259,20 @@ public final class RaftInbox implements PeerService {
     return lastEntry;
   }
 
-  private byte[] read(BrokerRpc rpc, ByteBuffer body) throws IOException {
-    long leaseId = body.getLong();
-    int fileNumber = body.getInt();
-    long positionBytes = body.getLong();
-    int maxBytes = body.getInt();
+  private byte[] read(BrokerRpc rpc, ChunkRequest request) throws IOException {
     try {
       Optional<ByteBuffer> chunk =
           rpc == BrokerRpc.READ
-              ? sources.read(leaseId, fileNumber, positionBytes, maxBytes)
-              : sources.checksum(leaseId, fileNumber, positionBytes, maxBytes);
+              ? sources.read(
+                  request.leaseId(),
+                  request.fileNumber(),
+                  request.positionBytes(),
+                  request.maxBytes())
+              : sources.checksum(
+                  request.leaseId(),
+                  request.fileNumber(),
+                  request.positionBytes(),
+                  request.maxBytes());
       return chunk.isEmpty()
           ? new byte[] {RemoteReplicaSource.STATUS_BUSY}
           : ByteBuffer.allocate(1 + chunk.get().remaining())

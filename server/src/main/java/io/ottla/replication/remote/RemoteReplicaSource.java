@@ -3,6 +3,9 @@ package io.ottla.replication.remote;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.replication.remote.BrokerRpc.ChunkRequest;
+import io.ottla.replication.remote.BrokerRpc.SourceRequest;
+import io.ottla.replication.remote.PinnedSources.SourceLease;
 import io.ottla.replication.rpc.CallRejectedException;
 import io.ottla.replication.rpc.Frame;
 import io.ottla.replication.rpc.PeerClient;
@@ -61,28 +64,23 @@ final class RemoteReplicaSource implements ReplicaSource {
   /**
    * Leases a source from a broker and downloads its checkpoint.
    *
-   * @param request the {@link BrokerRpc#OPEN_SOURCE} request
    * @return the source, or empty if the broker has no sufficiently recent checkpoint
    */
   static Optional<ReplicaSource> open(
-      PeerClient client, int brokerId, GroupSpec spec, Frame request) throws IOException {
-    ByteBuffer response = client.call(request, OPEN_TIMEOUT).body();
-    long leaseId = response.getLong();
-    int sizeBytes = response.getInt();
+      PeerClient client, int brokerId, GroupSpec spec, SourceRequest request) throws IOException {
+    Frame frame = BrokerRpc.OPEN_SOURCE.frame(SourceRequest.CODEC.encode(request));
+    SourceLease lease = SourceLease.CODEC.decode(client.call(frame, OPEN_TIMEOUT).body());
+    long leaseId = lease.id();
     if (leaseId == 0) {
       return Optional.empty();
     }
     try {
-      ByteBuffer bytes = ByteBuffer.allocate(sizeBytes);
+      ByteBuffer bytes = ByteBuffer.allocate(lease.checkpointBytes());
       while (bytes.hasRemaining()) {
-        Frame read =
-            chunkRequest(
-                BrokerRpc.READ,
-                leaseId,
-                PinnedSources.CHECKPOINT_FILE_NUMBER,
-                bytes.position(),
-                bytes.remaining());
-        ByteBuffer chunk = call(client, read);
+        var read =
+            new ChunkRequest(
+                leaseId, PinnedSources.CHECKPOINT_FILE_NUMBER, bytes.position(), bytes.remaining());
+        ByteBuffer chunk = call(client, BrokerRpc.READ, read);
         if (!chunk.hasRemaining()) {
           throw new IOException("checkpoint from broker " + brokerId + " is truncated");
         }
@@ -145,7 +143,7 @@ final class RemoteReplicaSource implements ReplicaSource {
     long startedNanos = System.nanoTime();
     while (true) {
       try {
-        return call(client, chunkRequest(rpc, leaseId, fileNumber, positionBytes, maxBytes));
+        return call(client, rpc, new ChunkRequest(leaseId, fileNumber, positionBytes, maxBytes));
       } catch (CallRejectedException | NoSuchFileException e) {
         throw e;
       } catch (IOException e) {
@@ -158,20 +156,11 @@ final class RemoteReplicaSource implements ReplicaSource {
     }
   }
 
-  private static Frame chunkRequest(
-      BrokerRpc rpc, long leaseId, int fileNumber, long positionBytes, int maxBytes) {
-    byte[] request = new byte[2 * Long.BYTES + 2 * Integer.BYTES];
-    ByteBuffer.wrap(request)
-        .putLong(leaseId)
-        .putInt(fileNumber)
-        .putLong(positionBytes)
-        .putInt(maxBytes);
-    return rpc.frame(request);
-  }
-
   /** Sends a chunk request, and returns the data of its response. */
-  private static ByteBuffer call(PeerClient client, Frame request) throws IOException {
-    ByteBuffer response = client.call(request, READ_TIMEOUT).body();
+  private static ByteBuffer call(PeerClient client, BrokerRpc rpc, ChunkRequest request)
+      throws IOException {
+    Frame frame = rpc.frame(ChunkRequest.CODEC.encode(request));
+    ByteBuffer response = client.call(frame, READ_TIMEOUT).body();
     byte status = response.get();
     if (status == STATUS_FILE_MISSING) {
       throw new NoSuchFileException("a file of the checkpoint no longer exists");

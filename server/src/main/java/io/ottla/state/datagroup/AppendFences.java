@@ -1,15 +1,18 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.datagroup.DataCommand.FenceAppends;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
-import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.UUID;
@@ -23,13 +26,10 @@ import java.util.function.Supplier;
  * <p>Invariant: once all data groups have fenced a topic and delivered their outboxes, its end
  * offsets cover every acknowledged event. The events of a committed HTTP transaction pass the fence
  * of their partition, so its coordinator applies the fence to the commit.
- *
- * <pre>{@code
- * (long topicId msb, lsb | long fencedAtMs) for each fenced topic
- * }</pre>
  */
 final class AppendFences implements StateComponent {
-  private static final int FENCE_BYTES = 3 * Long.BYTES;
+  private static final BinaryCodec<Map<UUID, Long>> SECTION =
+      RecordCodecs.mapOf(UUID.class, Long.class);
 
   /** The append time of the entry that has set each fence, by topic id. */
   private final SortedMap<UUID, Long> fencedAtMs = new ConcurrentSkipListMap<>();
@@ -75,31 +75,20 @@ final class AppendFences implements StateComponent {
 
   @Override
   public Supplier<byte[]> capture() {
-    byte[] section = toBytes();
+    byte[] section = SECTION.encode(fencedAtMs);
     return () -> section;
-  }
-
-  private byte[] toBytes() {
-    ByteBuffer out = ByteBuffer.allocate(fencedAtMs.size() * FENCE_BYTES);
-    fencedAtMs.forEach((id, timeMs) -> DataEntryCodec.writeTopicId(id, out).putLong(timeMs));
-    return out.array();
   }
 
   @Override
   public void restore(byte[] section) throws IOException {
-    if (section.length % FENCE_BYTES != 0) {
-      throw new IOException("malformed append fences: bytes=" + section.length);
-    }
-    ByteBuffer in = ByteBuffer.wrap(section);
-    HeapLimit.charge((long) section.length / FENCE_BYTES * HeapLimit.MAP_ENTRY_BYTES);
-    while (in.hasRemaining()) {
-      fencedAtMs.put(new UUID(in.getLong(), in.getLong()), in.getLong());
+    if (section.length > 0) {
+      fencedAtMs.putAll(SECTION.decode(ByteBuffer.wrap(section)));
     }
   }
 
   @Override
   public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
-    return toBytes();
+    return SECTION.encode(fencedAtMs);
   }
 
   @Override

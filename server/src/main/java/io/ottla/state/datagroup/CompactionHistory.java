@@ -1,5 +1,7 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.codec.HeapBytes;
+import io.ottla.platform.memory.HeapLimit;
 import io.ottla.storage.segment.SegmentSummary;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +19,8 @@ import java.util.OptionalLong;
  * @param passes at most 16 completed passes, in ascending order of their end offsets. The first one
  *     covers the oldest retained tombstone; empty if there is none below the clean offset
  */
-public record CompactionHistory(long cleanOffset, List<Pass> passes) {
+public record CompactionHistory(
+    long cleanOffset, @HeapBytes(HeapLimit.MAP_ENTRY_BYTES) List<Pass> passes) {
   static final CompactionHistory EMPTY = new CompactionHistory(0, List.of());
 
   static final int MAX_PASSES = 16;
@@ -31,6 +34,9 @@ public record CompactionHistory(long cleanOffset, List<Pass> passes) {
   public record Pass(long endOffset, long timeMs) {}
 
   public CompactionHistory {
+    if (passes.size() > MAX_PASSES) {
+      throw new IllegalArgumentException("too many passes: " + passes.size());
+    }
     passes = List.copyOf(passes);
   }
 

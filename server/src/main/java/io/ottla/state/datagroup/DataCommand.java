@@ -1,5 +1,6 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.codec.Kind;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
@@ -29,6 +30,9 @@ import java.util.UUID;
  * A command for a data group's state machine. Each journal entry holds a list of commands; see
  * {@link DataEntryCodec}. Immutable.
  *
+ * <p>The declaration of a command is its format: its {@link Kind}, and its components in order. Its
+ * constructor rejects invalid components, which may come from a forged backup.
+ *
  * <p>Commands identify topics by id, so they never affect a later topic with the same name.
  */
 public sealed interface DataCommand {
@@ -51,6 +55,7 @@ public sealed interface DataCommand {
    * @param dedupToken identifies retries; empty if the batch has neither a producer nor event ids
    * @param delays the record ranges whose delivery by queues is delayed, in record order
    */
+  @Kind(1)
   record Append(
       UUID topicId,
       int partition,
@@ -64,6 +69,7 @@ public sealed interface DataCommand {
   }
 
   /** Applies a serialized {@link QueueCommand} to a queue's state in the partition. */
+  @Kind(14)
   record OfQueue(UUID topicId, int partition, long sourceId, ByteBuffer payload)
       implements OfPartition {
     public OfQueue(QueueKey key, QueueCommand command) {
@@ -72,10 +78,12 @@ public sealed interface DataCommand {
   }
 
   /** Adds an attempt to a webhook's log in the partition. Idempotent. */
+  @Kind(30)
   record LogAttempt(UUID topicId, int partition, long sourceId, LoggedAttempt attempt)
       implements OfPartition {}
 
   /** Creates an empty partition. Has no effect if the partition exists. */
+  @Kind(2)
   record CreatePartition(UUID topicId, String topicName, int partition, PartitionConfig config)
       implements OfPartition {}
 
@@ -84,9 +92,16 @@ public sealed interface DataCommand {
    *
    * @param firstOffset the offset to assign to the first record
    */
+  @Kind(9)
   record RestorePartition(
       UUID topicId, String topicName, int partition, PartitionConfig config, long firstOffset)
       implements OfPartition {
+    public RestorePartition {
+      if (firstOffset < 0) {
+        throw new IllegalArgumentException("first offset is negative: " + firstOffset);
+      }
+    }
+
     CreatePartition toCreatePartition() {
       return new CreatePartition(topicId, topicName, partition, config);
     }
@@ -99,17 +114,20 @@ public sealed interface DataCommand {
    * @param baseOffset the offset of the batch's first record
    * @param delays the record ranges whose delivery by queues is delayed, in record order
    */
+  @Kind(10)
   record AppendAt(
       UUID topicId, int partition, long baseOffset, ByteBuffer batch, List<Delay> delays)
       implements OfPartition {}
 
   /** Loads event ids from a backup into a restored partition's deduplication window. Idempotent. */
+  @Kind(12)
   record RestoreIds(UUID topicId, int partition, IdWindow.Snapshot ids) implements OfPartition {}
 
   /**
    * Makes the partition reject new event ids and sequences from requests that know fewer partitions
    * of its topic. Idempotent.
    */
+  @Kind(20)
   record FencePartitionCount(UUID topicId, int partition, int partitionCount)
       implements OfPartition {}
 
@@ -117,16 +135,19 @@ public sealed interface DataCommand {
    * Makes the group reject the appends and HTTP transactions that write to a topic, or accept them
    * again. This lets the topic's events and jobs be counted and backed up before it is deleted.
    */
+  @Kind(26)
   record FenceAppends(UUID topicId, boolean isFenced) implements DataCommand {
     /** How long a fence lasts. This is twice the time limit for the deletion of a topic. */
     public static final long DURATION_MS = 60_000;
   }
 
   /** Changes the configuration of the partition. */
+  @Kind(3)
   record AlterPartition(UUID topicId, int partition, PartitionConfig config)
       implements OfPartition {}
 
   /** Deletes the partition. Also succeeds if the partition does not exist. */
+  @Kind(4)
   record DropPartition(UUID topicId, int partition) implements OfPartition {}
 
   /**
@@ -136,6 +157,7 @@ public sealed interface DataCommand {
    * @param aborted the deleted records that queues count as aborted instead of expired, in offset
    *     order; see {@link TrimPlanner}
    */
+  @Kind(5)
   record AdvanceLogStartOffset(
       UUID topicId, int partition, long newStartOffset, List<AbortedRange> aborted)
       implements OfPartition {
@@ -150,6 +172,7 @@ public sealed interface DataCommand {
   }
 
   /** Compacts a range of closed segments by rewriting them with only the surviving records. */
+  @Kind(6)
   record Compact(UUID topicId, int partition, Compaction compaction) implements OfSegments {}
 
   /**
@@ -158,21 +181,25 @@ public sealed interface DataCommand {
    * @param firstTombstoneOffset the offset of the first tombstone that the pass retained, or {@link
    *     Long#MAX_VALUE}
    */
+  @Kind(25)
   record CompleteCompaction(
       UUID topicId, int partition, CompactionHistory.Pass pass, long firstTombstoneOffset)
       implements OfPartition {}
 
   /** Closes the active segment, if it has this base offset and is not empty. */
+  @Kind(21)
   record RollSegment(UUID topicId, int partition, long baseOffset) implements OfSegments {}
 
   /**
    * Begins the copy for a later {@link EraseRecords}, and discards any other. The copy is not
    * replicated state. {@link SegmentErasure#NONE} only discards.
    */
+  @Kind(22)
   record PrepareErasure(UUID topicId, int partition, SegmentErasure erasure)
       implements OfSegments {}
 
   /** Continues the copy of {@link PrepareErasure}, so that no single entry takes long to apply. */
+  @Kind(27)
   record ContinueErasure(UUID topicId, int partition) implements OfSegments {}
 
   /**
@@ -181,6 +208,7 @@ public sealed interface DataCommand {
    * @param progress what this adds to each erasure by key, by its id; empty if only records below
    *     the log start offset are removed
    */
+  @Kind(23)
   record EraseRecords(
       UUID topicId, int partition, SegmentErasure erasure, Map<UUID, ErasureProgress> progress)
       implements OfSegments {}
@@ -190,10 +218,12 @@ public sealed interface DataCommand {
    *
    * @param progress by the id of the erasure; without erased events
    */
+  @Kind(28)
   record AdvanceErasures(UUID topicId, int partition, Map<UUID, ErasureProgress> progress)
       implements OfSegments {}
 
   /** Drops the progress of erasures by key that are complete, in all partitions. Idempotent. */
+  @Kind(29)
   record ForgetErasures(List<UUID> erasureIds) implements DataCommand {
     public ForgetErasures {
       erasureIds = List.copyOf(erasureIds);
@@ -204,6 +234,7 @@ public sealed interface DataCommand {
    * Replaces the files of a closed segment with its object in the bucket; see {@link
    * LogTiering#offload}. Has no effect on a compacted partition.
    */
+  @Kind(40)
   record OffloadSegment(
       UUID topicId, int partition, long baseOffset, int rewrites, RemoteSegment object)
       implements OfSegments {}
@@ -211,6 +242,7 @@ public sealed interface DataCommand {
   /**
    * Makes the end of an offloaded segment local again; see {@link LogTiering#recall}. Idempotent.
    */
+  @Kind(41)
   record RecallBatches(UUID topicId, int partition, LogTiering.Recall recall)
       implements OfSegments {}
 
@@ -218,12 +250,14 @@ public sealed interface DataCommand {
    * Takes up space in the journal, so that the open journal segment is closed and can be purged.
    * Changes no state.
    */
+  @Kind(24)
   record Padding(int sizeBytes) implements DataCommand {}
 
   /**
    * Removes the state of the given HTTP producers from all partitions of the group, and rejects
    * their future appends.
    */
+  @Kind(7)
   record ExpireProducers(List<Long> producerIds) implements DataCommand {
     public ExpireProducers {
       producerIds = List.copyOf(producerIds);
@@ -238,6 +272,7 @@ public sealed interface DataCommand {
    *     sequences in partitions that it has used at or after this time
    * @param keepCount the number of latest sequences to keep per producer, at least 0
    */
+  @Kind(8)
   record EvictSequences(long idleBeforeMs, int keepCount) implements DataCommand {
     public EvictSequences {
       if (keepCount < 0) {
@@ -255,6 +290,7 @@ public sealed interface DataCommand {
    *     partitions that it has appended to at or after this time
    * @param owner if present, only this owner's producers are removed
    */
+  @Kind(11)
   record ExpireIdleProducers(StateKind kind, long idleBeforeMs, Optional<Owner> owner)
       implements DataCommand {
     /** The kinds of state that this command removes. */
@@ -281,6 +317,7 @@ public sealed interface DataCommand {
    * @param children the partitions to transfer, by child group number; partitions that this group
    *     does not have are ignored
    */
+  @Kind(15)
   record SplitGroup(int groupCount, SortedMap<Integer, List<PartitionId>> children)
       implements DataCommand {}
 
@@ -289,9 +326,11 @@ public sealed interface DataCommand {
    *
    * @param groupCount identifies the split by the number of data groups after it
    */
+  @Kind(16)
   record DropSplitCheckpoints(int groupCount) implements DataCommand {}
 
   /** Applies a serialized {@link TransactionCommand}. */
+  @Kind(17)
   record OfTransaction(ByteBuffer payload) implements DataCommand {
     public static OfTransaction of(TransactionCommand command) {
       return new OfTransaction(ByteBuffer.wrap(TransactionCodec.write(command)));
@@ -299,6 +338,7 @@ public sealed interface DataCommand {
   }
 
   /** Replaces the limits on the group's state. State that exceeds a new limit cannot grow. */
+  @Kind(18)
   record SetLimits(StateLimits limits) implements DataCommand {}
 
   /**
@@ -306,5 +346,6 @@ public sealed interface DataCommand {
    *
    * @param checkId the key for {@code SegmentSource.stateDigest}
    */
+  @Kind(19)
   record DigestState(long checkId) implements DataCommand {}
 }

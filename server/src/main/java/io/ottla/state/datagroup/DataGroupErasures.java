@@ -1,10 +1,10 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
-import io.ottla.state.producer.CorruptEntryException;
-import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -15,37 +15,30 @@ import java.util.stream.Collectors;
  * The progress of the erasures by key in each partition, and the number of rewrites and erased
  * offsets that they have caused. Modified only by the apply thread; any thread may read it.
  *
- * <pre>{@code
- * value: long erasureCount | ErasedOffsets | ErasureProgress by erasure id
- * }</pre>
- *
  * <p>Invariant: an erasure's count grows only in the command that removes the records, which takes
  * effect once. Counts are therefore exact, whichever leaders have done the work.
  */
 public final class DataGroupErasures extends PartitionValues<DataGroupErasures.PartitionState>
     implements StateComponent {
+  private static final BinaryCodec<Map<PartitionId, PartitionState>> SECTION =
+      RecordCodecs.mapOf(PartitionId.class, PartitionState.class);
 
   record PartitionState(
-      long erasureCount,
-      ErasedOffsets erased,
-      Map<UUID, ErasureProgress> progress,
-      long readableFrom) {
+      long erasureCount, ErasedOffsets erased, Map<UUID, ErasureProgress> progress) {
     static final PartitionState EMPTY = new PartitionState(0, ErasedOffsets.NONE, Map.of());
 
-    PartitionState(long erasureCount, ErasedOffsets erased, Map<UUID, ErasureProgress> progress) {
-      this(
-          erasureCount,
-          erased,
-          Map.copyOf(progress),
-          progress.values().stream().mapToLong(ErasureProgress::readableFrom).max().orElse(0));
+    PartitionState {
+      progress = Map.copyOf(progress);
     }
 
     PartitionState with(ErasedOffsets newErased) {
-      return new PartitionState(erasureCount, newErased, progress, readableFrom);
+      return new PartitionState(erasureCount, newErased, progress);
     }
   }
 
-  DataGroupErasures() {}
+  DataGroupErasures() {
+    super(SECTION);
+  }
 
   private PartitionState stateOf(PartitionId partition) {
     return values.getOrDefault(partition, PartitionState.EMPTY);
@@ -58,7 +51,11 @@ public final class DataGroupErasures extends PartitionValues<DataGroupErasures.P
 
   /** Returns the lowest offset that may be read; see {@link ErasureProgress#hiddenBelow}. */
   long readableFrom(PartitionId partition) {
-    return stateOf(partition).readableFrom();
+    long offset = 0;
+    for (ErasureProgress progress : stateOf(partition).progress().values()) {
+      offset = Math.max(offset, progress.readableFrom());
+    }
+    return offset;
   }
 
   /** See {@link ErasedOffsets#countFrom}. */
@@ -114,22 +111,6 @@ public final class DataGroupErasures extends PartitionValues<DataGroupErasures.P
   @Override
   public Tag tag() {
     return Tag.ERASURES;
-  }
-
-  @Override
-  int sizeBytes(PartitionState state) {
-    return Long.BYTES + state.erased().sizeBytes() + ErasureProgress.sizeBytes(state.progress());
-  }
-
-  @Override
-  void write(PartitionState state, ByteBuffer out) {
-    state.erased().write(out.putLong(state.erasureCount()));
-    ErasureProgress.write(state.progress(), out);
-  }
-
-  @Override
-  PartitionState read(ByteBuffer in) throws CorruptEntryException {
-    return new PartitionState(in.getLong(), ErasedOffsets.read(in), ErasureProgress.read(in));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
@@ -10,6 +12,8 @@ import java.util.function.Supplier;
 
 /** The limits on a data group's state, as a {@link StateComponent}. Any thread may read them. */
 final class DataGroupLimits implements StateComponent {
+  private static final BinaryCodec<StateLimits> SECTION = RecordCodecs.of(StateLimits.class);
+
   private volatile StateLimits limits = StateLimits.UNLIMITED;
 
   StateLimits get() {
@@ -27,17 +31,18 @@ final class DataGroupLimits implements StateComponent {
 
   @Override
   public Supplier<byte[]> capture() {
-    return limits::toBytes;
+    byte[] section = SECTION.encode(limits);
+    return () -> section;
   }
 
   @Override
   public void restore(byte[] section) throws IOException {
-    limits = DataEntryCodec.readLimits(ByteBuffer.wrap(section));
+    limits = section.length == 0 ? StateLimits.UNLIMITED : SECTION.decode(ByteBuffer.wrap(section));
   }
 
   @Override
   public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
-    return limits.toBytes();
+    return SECTION.encode(limits);
   }
 
   @Override

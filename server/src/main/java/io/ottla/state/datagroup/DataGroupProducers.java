@@ -18,12 +18,7 @@ import io.ottla.state.producer.SequenceCheckResult;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.storage.record.RecordBatch;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
@@ -242,24 +237,14 @@ final class DataGroupProducers {
   }
 
   synchronized ByteBuffer saveTransactionSequences() {
-    var bytes = new ByteArrayOutputStream();
-    try {
-      transactionSequences.snapshot().writeTo(new DataOutputStream(bytes));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return ByteBuffer.wrap(bytes.toByteArray());
+    return ByteBuffer.wrap(
+        PartitionProducers.Snapshot.CODEC.encode(transactionSequences.snapshot()));
   }
 
   void restoreTransactionSequences(ByteBuffer saved) throws IOException {
     if (saved.hasRemaining()) {
-      byte[] bytes = new byte[saved.remaining()];
-      saved.get(bytes);
       transactionSequences =
-          new PartitionProducers(
-              PartitionProducers.Snapshot.readFrom(
-                  new DataInputStream(new ByteArrayInputStream(bytes))),
-              httpUsage);
+          new PartitionProducers(PartitionProducers.Snapshot.CODEC.decode(saved), httpUsage);
     }
   }
 

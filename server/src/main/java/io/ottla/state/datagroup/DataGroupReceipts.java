@@ -274,7 +274,7 @@ public final class DataGroupReceipts implements StateComponent {
                       key.owner(),
                       key.type(),
                       key.minWindowMs(),
-                      ByteBuffer.wrap(receipts.toBytes()))));
+                      ByteBuffer.wrap(IdWindow.Snapshot.CODEC.encode(receipts)))));
       return TransactionCodec.write(new Snapshot(saved, capturedRemovedUpToMs, capturedHistory));
     };
   }
@@ -288,7 +288,7 @@ public final class DataGroupReceipts implements StateComponent {
     removedUpToMs = snapshot.removedUpToMs();
     history.restore(snapshot.history());
     for (SavedWindow saved : snapshot.windows()) {
-      IdWindow.Snapshot receipts = IdWindow.Snapshot.readFrom(saved.receipts());
+      IdWindow.Snapshot receipts = IdWindow.Snapshot.CODEC.read(saved.receipts());
       IdWindow window = new IdWindow();
       window.markEvictedUpTo(receipts.evictedUpToMs());
       receipts.ids().forEach(window::add);

@@ -1,7 +1,7 @@
 package io.ottla.state.datagroup;
 
-import io.ottla.state.producer.CorruptEntryException;
-import java.nio.ByteBuffer;
+import io.ottla.platform.codec.HeapBytes;
+import io.ottla.platform.memory.HeapLimit;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -13,13 +13,9 @@ import java.util.List;
  * <p>Invariant: {@link #countFrom} never exceeds the true number. It is exact unless the offset is
  * among those of one group.
  *
- * <pre>{@code
- * byte count | count × (long firstOffset | long count)
- * }</pre>
- *
  * @param groups sorted by first offset
  */
-record ErasedOffsets(List<Group> groups) {
+record ErasedOffsets(@HeapBytes(HeapLimit.MAP_ENTRY_BYTES) List<Group> groups) {
   static final ErasedOffsets NONE = new ErasedOffsets(List.of());
 
   private static final int MAX_GROUPS = 16;
@@ -28,6 +24,9 @@ record ErasedOffsets(List<Group> groups) {
   record Group(long firstOffset, long count) {}
 
   ErasedOffsets {
+    if (groups.size() > MAX_GROUPS) {
+      throw new IllegalArgumentException("too many groups: " + groups.size());
+    }
     groups = List.copyOf(groups);
   }
 
@@ -64,26 +63,5 @@ record ErasedOffsets(List<Group> groups) {
   ErasedOffsets trimmedTo(long startOffset) {
     return new ErasedOffsets(
         groups.stream().filter(group -> group.firstOffset >= startOffset).toList());
-  }
-
-  int sizeBytes() {
-    return 1 + groups.size() * 2 * Long.BYTES;
-  }
-
-  void write(ByteBuffer out) {
-    out.put((byte) groups.size());
-    groups.forEach(group -> out.putLong(group.firstOffset).putLong(group.count));
-  }
-
-  static ErasedOffsets read(ByteBuffer in) throws CorruptEntryException {
-    int count = Byte.toUnsignedInt(in.get());
-    if (count > MAX_GROUPS) {
-      throw new CorruptEntryException("malformed erased offsets: groups=" + count);
-    }
-    List<Group> groups = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      groups.add(new Group(in.getLong(), in.getLong()));
-    }
-    return new ErasedOffsets(groups);
   }
 }

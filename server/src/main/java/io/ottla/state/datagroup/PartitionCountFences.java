@@ -1,9 +1,11 @@
 package io.ottla.state.datagroup;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.partition.PartitionId;
-import java.nio.ByteBuffer;
+import java.util.Map;
 
 /**
  * For each partition, the lowest partition count of its topic with which it still accepts new event
@@ -12,12 +14,14 @@ import java.nio.ByteBuffer;
  * <p>Invariant: once a lookup has found an id or sequence missing from a partition that is fenced
  * at count n, no request that selected that partition with a lower count can append it. It is then
  * safe to append it to the partition that n selects.
- *
- * <pre>{@code
- * value: int partitionCount
- * }</pre>
  */
 final class PartitionCountFences extends PartitionValues<Integer> implements StateComponent {
+  private static final BinaryCodec<Map<PartitionId, Integer>> SECTION =
+      RecordCodecs.mapOf(PartitionId.class, Integer.class);
+
+  PartitionCountFences() {
+    super(SECTION);
+  }
 
   /** Returns the partition count at which a partition is fenced, or 0. */
   int get(PartitionId partition) {
@@ -40,21 +44,6 @@ final class PartitionCountFences extends PartitionValues<Integer> implements Sta
   @Override
   public Tag tag() {
     return Tag.PARTITION_COUNT_FENCES;
-  }
-
-  @Override
-  int sizeBytes(Integer count) {
-    return Integer.BYTES;
-  }
-
-  @Override
-  void write(Integer count, ByteBuffer out) {
-    out.putInt(count);
-  }
-
-  @Override
-  Integer read(ByteBuffer in) {
-    return in.getInt();
   }
 
   @Override

@@ -1,21 +1,19 @@
 package io.ottla.state.datagroup;
 
 import com.github.benmanes.caffeine.cache.Interner;
-import io.ottla.platform.memory.HeapLimit;
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.HeapBytes;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageCounter;
-import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.producer.SequenceProgress;
 import io.ottla.state.producer.SequenceWindow;
 import io.ottla.state.transaction.TransactionResult;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -53,32 +51,11 @@ public final class PartitionProducers {
   private final UsageCounter usage;
 
   /** An immutable snapshot of all windows, sorted by producer. */
-  record Snapshot(SortedMap<ProducerKey, SequenceWindow.Snapshot> windows) {
+  record Snapshot(
+      @HeapBytes(WINDOW_HEAP_BYTES) SortedMap<ProducerKey, SequenceWindow.Snapshot> windows) {
     static final Snapshot EMPTY = new Snapshot(new TreeMap<>());
-
-    void writeTo(DataOutputStream out) throws IOException {
-      out.writeInt(windows.size());
-      for (Map.Entry<ProducerKey, SequenceWindow.Snapshot> entry : windows.entrySet()) {
-        ProducerKey producer = entry.getKey();
-        out.writeLong(producer.producerId());
-        out.writeShort(producer.epoch());
-        out.writeByte(0);
-        entry.getValue().writeTo(out);
-      }
-    }
-
-    static Snapshot readFrom(DataInputStream in) throws IOException {
-      SortedMap<ProducerKey, SequenceWindow.Snapshot> windows = new TreeMap<>();
-      int count = HeapLimit.readCount(in, WINDOW_HEAP_BYTES);
-      for (int i = 0; i < count; i++) {
-        ProducerKey producer = new ProducerKey(in.readLong(), in.readShort());
-        if (in.readByte() != 0) {
-          throw new CorruptEntryException("unknown producer kind: producer=" + producer);
-        }
-        windows.put(producer, SequenceWindow.Snapshot.readFrom(in));
-      }
-      return new Snapshot(windows);
-    }
+    static final BinaryCodec<Snapshot> CODEC =
+        RecordCodecs.of(Snapshot.class, SequenceWindow.Snapshot.CODEC);
   }
 
   /**

@@ -206,7 +206,7 @@ public final class PartitionReplica {
             object,
             step -> {
               SegmentSalvage.Part part = step.part();
-              if (part.isLost()) {
+              if (part.isLost() && part.firstOffset() < part.nextOffset()) {
                 var lost = new GiveUp(part.firstOffset(), part.nextOffset(), 0);
                 apply.accept(
                     new DataCommand.OfQueue(new QueueKey(topicId(), partition(), 0), lost));

@@ -1,16 +1,12 @@
 package io.ottla.state.datagroup;
 
-import io.ottla.platform.memory.HeapLimit;
+import io.ottla.platform.codec.BinaryCodec;
 import io.ottla.state.partition.PartitionId;
-import io.ottla.state.producer.CorruptEntryException;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.Comparator;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 
@@ -18,25 +14,16 @@ import java.util.function.Supplier;
  * The base of a {@link StateComponent} that has one immutable value for some of the partitions. A
  * value moves and is dropped with its partition. Modified only by the apply thread; any thread may
  * read it.
- *
- * <pre>{@code
- * (long topicId msb, lsb | int partition | value) for each partition that has one
- * }</pre>
  */
 abstract class PartitionValues<V> {
-  private static final int ID_BYTES = 2 * Long.BYTES + Integer.BYTES;
+  final ConcurrentSkipListMap<PartitionId, V> values = new ConcurrentSkipListMap<>();
 
-  final ConcurrentSkipListMap<PartitionId, V> values =
-      new ConcurrentSkipListMap<>(
-          Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition));
+  private final BinaryCodec<Map<PartitionId, V>> codec;
 
-  /** Returns the number of bytes that {@link #write} writes. */
-  abstract int sizeBytes(V value);
-
-  abstract void write(V value, ByteBuffer out);
-
-  /** Reads a value. May throw {@link BufferUnderflowException}. */
-  abstract V read(ByteBuffer in) throws CorruptEntryException;
+  /** Creates an empty component, whose section has the given format. */
+  PartitionValues(BinaryCodec<Map<PartitionId, V>> codec) {
+    this.codec = codec;
+  }
 
   /** Returns the heap usage of a value, including its entry in {@link #values}. */
   abstract long heapBytes(V value);
@@ -48,33 +35,13 @@ abstract class PartitionValues<V> {
   /** See {@link StateComponent#capture}. */
   public final Supplier<byte[]> capture() {
     Map<PartitionId, V> snapshot = new TreeMap<>(values);
-    return () -> toBytes(snapshot);
-  }
-
-  private byte[] toBytes(Map<PartitionId, V> sorted) {
-    ByteBuffer out =
-        ByteBuffer.allocate(
-            sorted.values().stream().mapToInt(value -> ID_BYTES + sizeBytes(value)).sum());
-    sorted.forEach(
-        (id, value) -> {
-          DataEntryCodec.writePartitionId(id.topicId(), id.partition(), out);
-          write(value, out);
-        });
-    return out.array();
+    return () -> codec.encode(snapshot);
   }
 
   /** See {@link StateComponent#restore}. */
   public final void restore(byte[] section) throws IOException {
-    ByteBuffer in = ByteBuffer.wrap(section);
-    try {
-      while (in.hasRemaining()) {
-        var id = new PartitionId(new UUID(in.getLong(), in.getLong()), in.getInt());
-        V value = read(in);
-        HeapLimit.charge(heapBytes(value));
-        values.put(id, value);
-      }
-    } catch (BufferUnderflowException e) {
-      throw new CorruptEntryException("truncated section of " + getClass().getSimpleName());
+    if (section.length > 0) {
+      values.putAll(codec.decode(ByteBuffer.wrap(section)));
     }
   }
 
@@ -83,7 +50,7 @@ abstract class PartitionValues<V> {
     Map<PartitionId, V> ofChild = new TreeMap<>(values);
     ofChild.keySet().retainAll(moved);
     values.keySet().removeAll(moved);
-    return toBytes(ofChild);
+    return codec.encode(ofChild);
   }
 
   /** See {@link StateComponent#dropPartition}. */

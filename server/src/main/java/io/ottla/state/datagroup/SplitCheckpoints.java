@@ -8,8 +8,6 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.segment.LogFile;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -19,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * The initial checkpoints of the child groups created by a data group's latest split. Immutable.
@@ -27,11 +24,6 @@ import java.util.TreeMap;
  * <p>Invariant: the parent keeps the transferred partitions unmodified, and includes them in its
  * own checkpoints, until it drops them together with the split checkpoints. A replica that misses
  * the split entry therefore receives both when it is rebuilt.
- *
- * <pre>{@code
- * int groupCount | long term | long index | int count
- * | count × (int child | int sizeBytes | DataGroupCheckpoint)
- * }</pre>
  *
  * @param groupCount the number of data groups in the cluster after the split, or 0 if this group
  *     has never split
@@ -145,28 +137,5 @@ public record SplitCheckpoints(
         index,
         files,
         ByteBuffer.wrap(childStates.get(child.number())));
-  }
-
-  void writeTo(DataOutputStream out) throws IOException {
-    out.writeInt(groupCount);
-    out.writeLong(term);
-    out.writeLong(index);
-    out.writeInt(childStates.size());
-    for (Map.Entry<Integer, byte[]> state : childStates.entrySet()) {
-      out.writeInt(state.getKey());
-      out.writeInt(state.getValue().length);
-      out.write(state.getValue());
-    }
-  }
-
-  static SplitCheckpoints readFrom(DataInputStream in) throws IOException {
-    SplitCheckpoints checkpoints =
-        new SplitCheckpoints(in.readInt(), in.readLong(), in.readLong(), new TreeMap<>());
-    for (int remaining = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
-        remaining > 0;
-        remaining--) {
-      checkpoints.childStates.put(in.readInt(), in.readNBytes(in.readInt()));
-    }
-    return checkpoints;
   }
 }

@@ -24,25 +24,19 @@ sealed interface StateComponent
         PartitionCountFences,
         CompactionHistories {
   /**
-   * Identifies a component's section. {@link DataGroupCheckpoint} lists all ids that are in use.
+   * Identifies a component's section. Ordinals are persisted, so add new constants only at the end.
    */
   enum Tag {
-    GROUPS(2),
-    QUEUES(6),
-    TRANSACTIONS(8),
-    LIMITS(9),
-    RECEIPTS(10),
-    PARTITION_COUNT_FENCES(11),
-    COMPACTION_HISTORIES(12),
-    WEBHOOK_ATTEMPTS(20),
-    APPEND_FENCES(21),
-    ERASURES(22);
-
-    final byte id;
-
-    Tag(int id) {
-      this.id = (byte) id;
-    }
+    GROUPS,
+    QUEUES,
+    TRANSACTIONS,
+    LIMITS,
+    RECEIPTS,
+    PARTITION_COUNT_FENCES,
+    COMPACTION_HISTORIES,
+    WEBHOOK_ATTEMPTS,
+    APPEND_FENCES,
+    ERASURES
   }
 
   Tag tag();

@@ -44,6 +44,12 @@ public record PartitionConfig(
   private static final int SEGMENTS_PER_RETENTION = 4;
   private static final int INDEX_INTERVAL_BYTES = 4096;
 
+  public PartitionConfig {
+    if (!compacted && !retentionEnabled) {
+      throw new IllegalArgumentException("a partition needs compaction or retention");
+    }
+  }
+
   /**
    * Derives the partition configuration from a topic configuration. Retention deletes entire
    * segments, so a segment is limited to a fraction of the retention time and size. Compacted
@@ -51,7 +57,7 @@ public record PartitionConfig(
    */
   public static PartitionConfig of(TopicConfig config) {
     if (config.cleanupPolicy() == CleanupPolicy.NONE) {
-      // The journal format cannot express this policy, but unlimited retention is equivalent.
+      // A partition cannot have this policy, but unlimited retention is equivalent.
       return of(
           config
               .withCleanupPolicy(CleanupPolicy.DELETE)

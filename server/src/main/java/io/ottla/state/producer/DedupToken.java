@@ -1,5 +1,6 @@
 package io.ottla.state.producer;
 
+import io.ottla.platform.codec.Kind;
 import io.ottla.security.authorization.Owner;
 
 /** Identifies a batch, so that a retry can be detected as a duplicate. Immutable. */
@@ -13,5 +14,6 @@ public sealed interface DedupToken permits SequenceDedupToken, IdDedupToken, Ded
    * @param transactionNumber the number of the batch's transaction, or 0 if it is not transactional
    * @param owner the owner to which new producer state and that transaction are charged
    */
+  @Kind(3)
   record OfBatch(boolean isOldest, long transactionNumber, Owner owner) implements DedupToken {}
 }

@@ -1,5 +1,8 @@
 package io.ottla.state.producer;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.Kind;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -18,7 +21,15 @@ import java.util.List;
  * @param events one fingerprint per record in the batch, without duplicate ids
  * @param partitionCount the topic's partition count when the partition was selected
  */
+@Kind(5)
 public record IdDedupToken(List<Fingerprint> events, int partitionCount) implements DedupToken {
+  /** Hand-written, because it has an element for each event. */
+  public static final BinaryCodec<IdDedupToken> CODEC =
+      BinaryCodec.of(
+          IdDedupToken.class,
+          (ids, out) -> out.fill(ids.sizeBytes(), ids::writeTo),
+          IdDedupToken::readFrom);
+
   private static final int EVENT_BYTES = 3 * Long.BYTES;
 
   /**
@@ -48,7 +59,7 @@ public record IdDedupToken(List<Fingerprint> events, int partitionCount) impleme
     return 2 * Integer.BYTES + events.size() * EVENT_BYTES;
   }
 
-  public void writeTo(ByteBuffer out) {
+  private void writeTo(ByteBuffer out) {
     out.putInt(events.size());
     for (Fingerprint event : events) {
       out.putLong(event.idHash()).putLong(event.checksum()).putLong(event.timestampMs());
@@ -56,7 +67,7 @@ public record IdDedupToken(List<Fingerprint> events, int partitionCount) impleme
     out.putInt(partitionCount);
   }
 
-  public static IdDedupToken readFrom(ByteBuffer in) throws CorruptEntryException {
+  private static IdDedupToken readFrom(ByteBuffer in) throws CorruptEntryException {
 
     int count = in.getInt();
     if (count < 0 || count > in.remaining() / EVENT_BYTES) {

@@ -1,5 +1,8 @@
 package io.ottla.state.producer;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.CorruptEntryException;
 import io.ottla.state.metadata.TopicConfig;
 import java.nio.ByteBuffer;
 import java.util.AbstractList;
@@ -124,6 +127,10 @@ public final class IdWindow {
     /** The maximum number of ids in a chunk. */
     public static final int IDS_PER_CHUNK = 4096;
 
+    /** Hand-written, because it has an element for each event. It decodes a view, not a copy. */
+    public static final BinaryCodec<Snapshot> CODEC =
+        BinaryCodec.of(Snapshot.class, Snapshot::writeTo, Snapshot::readFrom);
+
     /**
      * Returns the ids with offsets below {@code endOffset}, in order, split into chunks that each
      * fit into a journal entry.
@@ -141,25 +148,12 @@ public final class IdWindow {
       return chunks;
     }
 
-    public int sizeBytes() {
-      return Long.BYTES + Integer.BYTES + ids.size() * ID_BYTES;
-    }
-
-    public byte[] toBytes() {
-      ByteBuffer out = ByteBuffer.allocate(sizeBytes());
+    private void writeTo(BinaryWriter out) {
       out.putLong(evictedUpToMs).putInt(ids.size());
-      ids.forEach(id -> id.writeTo(out));
-      return out.array();
+      out.fill(ids.size() * ID_BYTES, target -> ids.forEach(id -> id.writeTo(target)));
     }
 
-    /**
-     * Reads a snapshot and advances the buffer past it. The snapshot is a view of the buffer's
-     * content, not a copy.
-     */
-    public static Snapshot readFrom(ByteBuffer in) throws CorruptEntryException {
-      if (in.remaining() < Long.BYTES + Integer.BYTES) {
-        throw new CorruptEntryException("event ids are truncated: bytes=" + in.remaining());
-      }
+    private static Snapshot readFrom(ByteBuffer in) throws CorruptEntryException {
       long evictedUpToMs = in.getLong();
       int count = in.getInt();
       if (count < 0 || count > in.remaining() / ID_BYTES) {

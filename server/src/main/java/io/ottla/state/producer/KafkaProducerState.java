@@ -1,13 +1,14 @@
 package io.ottla.state.producer;
 
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.state.producer.SequenceCheckResult.Duplicate;
 import io.ottla.state.producer.SequenceCheckResult.Fenced;
 import io.ottla.state.producer.SequenceCheckResult.Gap;
 import io.ottla.state.producer.SequenceCheckResult.InOrder;
 import io.ottla.state.producer.SequenceCheckResult.OldDuplicate;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -202,27 +203,29 @@ final class KafkaProducerState {
    * Serializes the state.
    *
    * <pre>{@code
-   * short epoch | long lastUsedMs | byte count | count × (int first | int last | long baseOffset)
-   * | UTF owner
+   * long producerId | short epoch | long lastUsedMs
+   * | byte count | count × (int first | int last | long baseOffset) | UTF owner
    * }</pre>
    *
    * The count is negated unless the partition has all records of the epoch from sequence 0 on.
    */
-  void writeTo(DataOutputStream out) throws IOException {
-    out.writeShort(epoch);
-    out.writeLong(lastUsedMs);
-    out.writeByte((startsAtZero ? 1 : -1) * batches.length / LONGS_PER_BATCH);
+  void writeTo(BinaryWriter out) {
+    out.putLong(producerId);
+    out.putShort(epoch);
+    out.putLong(lastUsedMs);
+    out.putByte((startsAtZero ? 1 : -1) * batches.length / LONGS_PER_BATCH);
     for (long value : batches) {
-      out.writeLong(value);
+      out.putLong(value);
     }
-    out.writeUTF(ownerId);
+    out.putString(ownerId);
   }
 
   /** Deserializes a producer's state, and verifies that its batches are contiguous. */
-  static KafkaProducerState readFrom(long producerId, DataInputStream in) throws IOException {
-    short epoch = in.readShort();
-    long lastUsedMs = in.readLong();
-    int signedCount = in.readByte();
+  static KafkaProducerState readFrom(ByteBuffer in) throws CorruptEntryException {
+    long producerId = in.getLong();
+    short epoch = in.getShort();
+    long lastUsedMs = in.getLong();
+    int signedCount = in.get();
     int count = Math.abs(signedCount);
     if (producerId < 0 || epoch < 0 || count < 1 || count > MAX_BATCHES) {
       throw new CorruptEntryException(
@@ -230,8 +233,8 @@ final class KafkaProducerState {
     }
     long[] batches = new long[count * LONGS_PER_BATCH];
     for (int i = 0; i < batches.length; i += LONGS_PER_BATCH) {
-      batches[i] = in.readLong();
-      batches[i + 1] = in.readLong();
+      batches[i] = in.getLong();
+      batches[i + 1] = in.getLong();
       int first = (int) (batches[i] >>> Integer.SIZE);
       boolean isContiguous =
           i == 0
@@ -242,7 +245,7 @@ final class KafkaProducerState {
             "batches of producer %d are not contiguous".formatted(producerId));
       }
     }
-    String ownerId = in.readUTF().intern();
+    String ownerId = StandardCodecs.readString(in).intern();
     return new KafkaProducerState(producerId, ownerId, epoch, signedCount > 0, lastUsedMs, batches);
   }
 }

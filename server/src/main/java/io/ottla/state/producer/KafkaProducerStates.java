@@ -1,14 +1,14 @@
 package io.ottla.state.producer;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.HeapBytes;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.metadata.OwnedProducerIds;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -34,37 +34,28 @@ public final class KafkaProducerStates {
   private final UsageCounter usage;
 
   /** An immutable snapshot of all producer states, sorted by producer id. */
-  public record Snapshot(List<KafkaProducerState> producers) {
+  public record Snapshot(
+      @HeapBytes(2 * HeapLimit.MAP_ENTRY_BYTES) List<KafkaProducerState> producers) {
     public static final Snapshot EMPTY = new Snapshot(List.of());
+
+    public static final BinaryCodec<Snapshot> CODEC =
+        RecordCodecs.of(
+            Snapshot.class,
+            BinaryCodec.of(
+                KafkaProducerState.class,
+                KafkaProducerState::writeTo,
+                KafkaProducerState::readFrom));
+
+    public Snapshot {
+      for (int i = 1; i < producers.size(); i++) {
+        if (producers.get(i).producerId() <= producers.get(i - 1).producerId()) {
+          throw new IllegalArgumentException("producer ids are not ascending: index=" + i);
+        }
+      }
+    }
 
     public boolean isEmpty() {
       return producers.isEmpty();
-    }
-
-    /**
-     * Writes {@code int count | count × (long producerId | KafkaProducerState)}, sorted by producer
-     * id.
-     */
-    public void writeTo(DataOutputStream out) throws IOException {
-      out.writeInt(producers.size());
-      for (KafkaProducerState producer : producers) {
-        out.writeLong(producer.producerId());
-        producer.writeTo(out);
-      }
-    }
-
-    /** Deserializes the output of {@link #writeTo}. */
-    public static Snapshot readFrom(DataInputStream in) throws IOException {
-      List<KafkaProducerState> producers = new ArrayList<>();
-      int count = HeapLimit.readCount(in, 2 * HeapLimit.MAP_ENTRY_BYTES);
-      for (int i = 0; i < count; i++) {
-        long producerId = in.readLong();
-        if (i > 0 && producerId <= producers.getLast().producerId()) {
-          throw new CorruptEntryException("producer ids are not ascending: id=" + producerId);
-        }
-        producers.add(KafkaProducerState.readFrom(producerId, in));
-      }
-      return new Snapshot(List.copyOf(producers));
     }
   }
 

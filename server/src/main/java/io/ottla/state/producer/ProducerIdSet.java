@@ -1,9 +1,10 @@
 package io.ottla.state.producer;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.platform.memory.HeapLimit;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -16,6 +17,16 @@ import java.util.TreeMap;
  * never wrote to the group leave gaps between the ranges.
  */
 public final class ProducerIdSet {
+  private static final BinaryCodec<Map<Long, Long>> RANGES =
+      RecordCodecs.mapOf(Long.class, Long.class);
+
+  /** Stores the first and the last id of each range. */
+  public static final BinaryCodec<ProducerIdSet> CODEC =
+      BinaryCodec.of(
+          ProducerIdSet.class,
+          (ids, out) -> RANGES.write(ids.ranges, out),
+          ProducerIdSet::readFrom);
+
   /**
    * Maps the first id of each range to its last id, inclusive. Ranges are disjoint and
    * non-adjacent.
@@ -70,26 +81,14 @@ public final class ProducerIdSet {
     return new ProducerIdSet(ranges);
   }
 
-  public void writeTo(DataOutputStream out) throws IOException {
-    out.writeInt(ranges.size());
-    for (Map.Entry<Long, Long> range : ranges.entrySet()) {
-      out.writeLong(range.getKey());
-      out.writeLong(range.getValue());
-    }
-  }
-
-  public static ProducerIdSet readFrom(DataInputStream in) throws IOException {
-    ProducerIdSet ids = new ProducerIdSet();
-    int count = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
+  private static ProducerIdSet readFrom(ByteBuffer in) throws CorruptEntryException {
+    var ids = new ProducerIdSet(new TreeMap<>(RANGES.read(in)));
     long previousLast = Long.MIN_VALUE;
-    for (int i = 0; i < count; i++) {
-      long first = in.readLong();
-      long last = in.readLong();
-      if (last < first || first <= previousLast) {
-        throw new CorruptEntryException("expired producer ranges are out of order: first=" + first);
+    for (Map.Entry<Long, Long> range : ids.ranges.entrySet()) {
+      if (range.getValue() < range.getKey() || range.getKey() <= previousLast) {
+        throw new CorruptEntryException("expired producer ranges are out of order: " + range);
       }
-      ids.ranges.put(first, last);
-      previousLast = last;
+      previousLast = range.getValue();
     }
     return ids;
   }

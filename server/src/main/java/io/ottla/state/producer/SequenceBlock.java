@@ -1,7 +1,7 @@
 package io.ottla.state.producer;
 
-import java.io.DataInputStream;
-import java.io.IOException;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.StandardCodecs;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -130,14 +130,12 @@ final class SequenceBlock {
    *
    * @param previousSequence the exclusive lower bound for the block's sequence numbers
    */
-  static SequenceBlock readFrom(DataInputStream in, long previousSequence) throws IOException {
-    int count = in.readUnsignedShort();
-    int sizeBytes = in.readInt();
-    if (sizeBytes < 0 || sizeBytes > MAX_BLOCK_BYTES) {
-      throw new CorruptEntryException("invalid sequence block size: sizeBytes=" + sizeBytes);
+  static SequenceBlock readFrom(ByteBuffer in, long previousSequence) throws CorruptEntryException {
+    int count = Short.toUnsignedInt(in.getShort());
+    byte[] bytes = StandardCodecs.readBytes(in);
+    if (bytes.length > MAX_BLOCK_BYTES) {
+      throw new CorruptEntryException("invalid sequence block size: sizeBytes=" + bytes.length);
     }
-    byte[] bytes = new byte[sizeBytes];
-    in.readFully(bytes);
     long last = previousSequence;
     SequenceCodec.SequenceReader reader = new SequenceCodec.SequenceReader(bytes, bytes.length);
     try {

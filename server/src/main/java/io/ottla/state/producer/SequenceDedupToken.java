@@ -2,6 +2,7 @@ package io.ottla.state.producer;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.platform.codec.Kind;
 import io.ottla.security.authorization.Owner;
 
 /**
@@ -17,6 +18,7 @@ import io.ottla.security.authorization.Owner;
  * @param owner the owner to which new producer state is attributed
  * @param partitioning how the request has assigned its events to partitions
  */
+@Kind(2)
 public record SequenceDedupToken(
     @JsonProperty("producer") ProducerKey producer,
     @JsonProperty("sequence") long sequence,

@@ -1,15 +1,15 @@
 package io.ottla.state.producer;
 
 import com.github.benmanes.caffeine.cache.Interner;
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceBlock.Item;
 import io.ottla.state.producer.SequenceCodec.DeltaBase;
 import io.ottla.state.producer.SequenceCodec.SequenceReader;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UTFDataFormatException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -135,6 +135,9 @@ public final class SequenceWindow {
       int tailCount,
       long floor,
       long lastUsedMs) {
+    /** Hand-written, because the blocks are packed. */
+    public static final BinaryCodec<Snapshot> CODEC =
+        BinaryCodec.of(Snapshot.class, Snapshot::writeTo, Snapshot::readFrom);
 
     /**
      * Writes the snapshot in this format:
@@ -144,35 +147,23 @@ public final class SequenceWindow {
      * block   short count | int sizeBytes | bytes                                big-endian
      * }</pre>
      */
-    public void writeTo(DataOutputStream out) throws IOException {
-      out.writeUTF(ownerId);
-      out.writeLong(lastUsedMs);
-      out.writeLong(floor);
-      out.writeShort(blocks.length);
+    private void writeTo(BinaryWriter out) {
+      out.putString(ownerId);
+      out.putLong(lastUsedMs);
+      out.putLong(floor);
+      out.putShort(blocks.length);
       for (int i = 0; i < blocks.length; i++) {
         SequenceBlock block = i == 0 ? blocks[0].withoutFirst(evictedPrefix) : blocks[i];
-        writeBlock(block.count(), block.bytes(), block.sizeBytes(), out);
+        out.putShort(block.count()).putBytes(ByteBuffer.wrap(block.bytes()));
       }
-      writeBlock(tailCount, tail, tailBytes, out);
+      out.putShort(tailCount).putBytes(ByteBuffer.wrap(tail, 0, tailBytes));
     }
 
-    private static void writeBlock(int count, byte[] bytes, int sizeBytes, DataOutputStream out)
-        throws IOException {
-      out.writeShort(count);
-      out.writeInt(sizeBytes);
-      out.write(bytes, 0, sizeBytes);
-    }
-
-    public static Snapshot readFrom(DataInputStream in) throws IOException {
-      String ownerId;
-      try {
-        ownerId = in.readUTF().intern();
-      } catch (UTFDataFormatException e) {
-        throw new CorruptEntryException("malformed owner of a sequence window", e);
-      }
-      long lastUsedMs = in.readLong();
-      long floor = in.readLong();
-      SequenceBlock[] blocks = new SequenceBlock[in.readUnsignedShort()];
+    private static Snapshot readFrom(ByteBuffer in) throws CorruptEntryException {
+      String ownerId = StandardCodecs.readString(in).intern();
+      long lastUsedMs = in.getLong();
+      long floor = in.getLong();
+      SequenceBlock[] blocks = new SequenceBlock[Short.toUnsignedInt(in.getShort())];
       HeapLimit.charge((long) blocks.length * HeapLimit.LIST_ELEMENT_BYTES);
       long previousSequence = floor;
       int count = 0;

@@ -1,9 +1,7 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.codec.Kind;
 import io.ottla.state.queue.QueueResult.ResendResult;
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
 import java.util.List;
 import java.util.stream.LongStream;
 
@@ -11,12 +9,13 @@ import java.util.stream.LongStream;
  * Adds the events that earlier filters have skipped, and records that in the {@link FilterHistory}.
  * Once that is complete, it also returns up to {@value Resend#MAX_OFFSETS} of the {@link
  * QueueState#unmatched} jobs, to be scanned again. It adds no event twice if it is repeated, and
- * has no effect if the queue has another filter by now. Kind 9.
+ * has no effect if the queue has another filter by now.
  *
  * @param filter the queue's current filter, or the empty string if it has none
  * @param endOffset the offset below which the events are complete
  * @param events those that match the filter, and none that was applied to them before
  */
+@Kind(9)
 public record Backfill(String filter, long endOffset, Resend events) implements QueueCommand {
   /**
    * What a request needs to know to compute this command.
@@ -65,15 +64,5 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
     state.backfillUnmatchedFrom =
         offsets.size() < Resend.MAX_OFFSETS ? QueueState.NEVER : offsets.getLast() + 1;
     return offsets;
-  }
-
-  void writeTo(DataOutput out) throws IOException {
-    out.writeUTF(filter);
-    out.writeLong(endOffset);
-    events.writeTo(out);
-  }
-
-  static Backfill readFrom(DataInput in) throws IOException {
-    return new Backfill(in.readUTF(), in.readLong(), Resend.readFrom(in));
   }
 }

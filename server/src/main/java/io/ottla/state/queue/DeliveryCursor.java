@@ -1,9 +1,9 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.codec.BinaryWriter;
 import io.ottla.state.queue.DueIndex.Position;
-import java.io.DataInput;
-import java.io.DataOutput;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -368,21 +368,20 @@ final class DeliveryCursor {
     return count;
   }
 
-  void writeTo(DataOutput out) throws IOException {
-    out.writeLong(skippedFrom);
-    out.writeLong(nextOffset);
-    out.writeLong(taken.dueMs());
-    out.writeLong(taken.offset());
-    out.writeLong(gaps);
-    out.writeLong(gapsEnd);
+  void writeTo(BinaryWriter out) {
+    out.putLong(skippedFrom);
+    out.putLong(nextOffset);
+    out.putLong(taken.dueMs());
+    out.putLong(taken.offset());
+    out.putLong(gaps);
+    out.putLong(gapsEnd);
   }
 
-  static DeliveryCursor readFrom(DataInput in) throws IOException {
+  static DeliveryCursor readFrom(ByteBuffer in) throws IOException {
     var cursor =
-        new DeliveryCursor(
-            in.readLong(), in.readLong(), new Position(in.readLong(), in.readLong()));
-    cursor.gaps = in.readLong();
-    cursor.gapsEnd = in.readLong();
+        new DeliveryCursor(in.getLong(), in.getLong(), new Position(in.getLong(), in.getLong()));
+    cursor.gaps = in.getLong();
+    cursor.gapsEnd = in.getLong();
     if (cursor.gaps < 0) {
       throw new IOException("malformed cursor: gaps=" + cursor.gaps);
     }

@@ -1,5 +1,6 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.codec.BinaryCodec;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,6 +26,21 @@ public record DeliveryRange(
     long lease,
     String reason,
     ExpiredLease expiredLease) {
+  /**
+   * The format of a leased range, which has neither a reason nor an expired lease. Hand-written,
+   * because a take may have one for each event.
+   */
+  public static final BinaryCodec<DeliveryRange> LEASED_CODEC =
+      BinaryCodec.of(
+          DeliveryRange.class,
+          (range, out) -> {
+            out.putLong(range.first).putLong(range.end).putInt(range.deliveries);
+            out.putLong(range.dueMs).putLong(range.lease);
+          },
+          in ->
+              new DeliveryRange(
+                  in.getLong(), in.getLong(), in.getInt(), in.getLong(), in.getLong(), ""));
+
   static final Comparator<DeliveryRange> BY_OFFSET = (a, b) -> Long.compare(a.first, b.first);
   static final Comparator<DeliveryRange> BY_DUE =
       (a, b) ->

@@ -1,8 +1,9 @@
 package io.ottla.state.queue;
 
-import io.ottla.platform.memory.HeapLimit;
-import java.io.DataInput;
-import java.io.DataOutput;
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.RecordCodecs;
+import io.ottla.platform.codec.StandardCodecs;
 import java.io.IOException;
 import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
@@ -48,6 +49,9 @@ final class DueIndex {
 
   private static final int MAX_CHUNK_ENTRIES = 4096;
   private static final int UNCOMMITTED_BATCH_BYTES = 48;
+
+  private static final BinaryCodec<List<UncommittedBatch>> UNCOMMITTED_BATCHES =
+      RecordCodecs.listOf(UncommittedBatch.class, UNCOMMITTED_BATCH_BYTES);
 
   /** The chunks by base offset. None is empty. */
   private final TreeMap<Long, Chunk> chunks = new TreeMap<>();
@@ -239,47 +243,36 @@ final class DueIndex {
     return (1L + chunks.size()) * CHUNK_BYTES;
   }
 
-  void writeTo(DataOutput out) throws IOException {
-    out.writeLong(retainedUntilMs);
-    out.writeInt(chunks.size());
+  void writeTo(BinaryWriter out) {
+    out.putLong(retainedUntilMs);
+    out.putInt(chunks.size());
     for (Chunk chunk : chunks.values()) {
-      out.writeLong(chunk.baseOffset);
-      out.writeInt(chunk.size);
-      ByteBuffer bytes = ByteBuffer.allocate(chunk.size * ENTRY_BYTES);
-      bytes.asLongBuffer().put(chunk.entries, 0, chunk.size);
-      bytes.position(chunk.size * Long.BYTES).asShortBuffer().put(chunk.dueOrder, 0, chunk.size);
-      out.write(bytes.array());
+      out.putLong(chunk.baseOffset);
+      out.putInt(chunk.size);
+      out.fill(chunk.size * Long.BYTES, to -> to.asLongBuffer().put(chunk.entries, 0, chunk.size));
+      out.fill(
+          chunk.size * Short.BYTES, to -> to.asShortBuffer().put(chunk.dueOrder, 0, chunk.size));
     }
-    out.writeInt(uncommitted.size());
-    for (UncommittedBatch batch : uncommitted) {
-      out.writeLong(batch.producerId());
-      out.writeLong(batch.baseOffset());
-      out.writeLong(batch.endOffset());
-    }
+    UNCOMMITTED_BATCHES.write(List.copyOf(uncommitted), out);
   }
 
-  static DueIndex readFrom(DataInput in) throws IOException {
+  static DueIndex readFrom(ByteBuffer in) throws IOException {
     DueIndex index = new DueIndex();
-    index.retainedUntilMs = in.readLong();
-    for (int remaining = HeapLimit.readCount(in, CHUNK_BYTES); remaining > 0; remaining--) {
-      long baseOffset = in.readLong();
-      int count = in.readInt();
+    index.retainedUntilMs = in.getLong();
+    for (int remaining = StandardCodecs.readCount(in, CHUNK_BYTES); remaining > 0; remaining--) {
+      long baseOffset = in.getLong();
+      int count = in.getInt();
       if (count < 0 || count > MAX_CHUNK_ENTRIES) {
         throw new StreamCorruptedException("invalid number of scheduled events: count=" + count);
       }
       Chunk chunk = new Chunk(baseOffset, count);
-      ByteBuffer bytes = ByteBuffer.allocate(chunk.size * ENTRY_BYTES);
-      in.readFully(bytes.array());
-      bytes.asLongBuffer().get(chunk.entries);
-      bytes.position(chunk.size * Long.BYTES).asShortBuffer().get(chunk.dueOrder);
+      in.asLongBuffer().get(chunk.entries);
+      in.position(in.position() + count * Long.BYTES).asShortBuffer().get(chunk.dueOrder);
+      in.position(in.position() + count * Short.BYTES);
       index.chunks.put(chunk.baseOffset, chunk);
       index.size += chunk.size;
     }
-    for (int remaining = HeapLimit.readCount(in, UNCOMMITTED_BATCH_BYTES);
-        remaining > 0;
-        remaining--) {
-      index.uncommitted.add(new UncommittedBatch(in.readLong(), in.readLong(), in.readLong()));
-    }
+    index.uncommitted.addAll(UNCOMMITTED_BATCHES.read(in));
     return index;
   }
 

@@ -1,9 +1,5 @@
 package io.ottla.state.queue;
 
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
-
 /**
  * The offsets {@code [first, end)}, in which a queue's filter failed on every event. Immutable.
  *
@@ -33,17 +29,5 @@ public record ErrorRun(long first, long end, long count, long lastOffset, int ca
   public ErrorRun withBounds(long newFirst, long newEnd) {
     long newCount = lastOffset < newFirst ? 0 : Math.clamp(newEnd - newFirst, 0, count);
     return new ErrorRun(newFirst, newEnd, newCount, lastOffset, cause);
-  }
-
-  void writeTo(DataOutput out) throws IOException {
-    out.writeLong(first);
-    out.writeLong(end);
-    out.writeLong(count);
-    out.writeLong(lastOffset);
-    out.writeInt(cause);
-  }
-
-  static ErrorRun readFrom(DataInput in) throws IOException {
-    return new ErrorRun(in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readInt());
   }
 }

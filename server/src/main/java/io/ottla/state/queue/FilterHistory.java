@@ -1,9 +1,6 @@
 package io.ottla.state.queue;
 
-import io.ottla.platform.memory.HeapLimit;
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
+import io.ottla.platform.codec.HeapBytes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,12 +12,10 @@ import java.util.List;
  * <p>Invariant: an event in {@code [startOffset, currentFrom())} has entered the queue if it
  * matches the filter of a span that covers it. Forgetting a span therefore raises the start offset.
  *
- * <p>Checkpoint format: {@code long startOffset | int count | count × the components of a Span}.
- *
  * @param startOffset the offset below which nothing can be backfilled
  * @param spans at most {@value #MAX_SPANS}, sorted by their ends. They may overlap
  */
-public record FilterHistory(long startOffset, List<Span> spans) {
+public record FilterHistory(long startOffset, @HeapBytes(SPAN_BYTES) List<Span> spans) {
   static final int MAX_SPANS = 8;
 
   /** The heap usage of a span without the characters of its filter. */
@@ -95,24 +90,5 @@ public record FilterHistory(long startOffset, List<Span> spans) {
       bytes += SPAN_BYTES + 2L * span.filter().length();
     }
     return bytes;
-  }
-
-  void writeTo(DataOutput out) throws IOException {
-    out.writeLong(startOffset);
-    out.writeInt(spans.size());
-    for (Span span : spans) {
-      out.writeUTF(span.filter());
-      out.writeLong(span.first());
-      out.writeLong(span.end());
-    }
-  }
-
-  static FilterHistory readFrom(DataInput in) throws IOException {
-    long startOffset = in.readLong();
-    List<Span> spans = new ArrayList<>();
-    for (int remaining = HeapLimit.readCount(in, SPAN_BYTES); remaining > 0; remaining--) {
-      spans.add(new Span(in.readUTF(), in.readLong(), in.readLong()));
-    }
-    return new FilterHistory(startOffset, spans);
   }
 }

@@ -1,19 +1,24 @@
 package io.ottla.state.queue;
 
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
+import io.ottla.platform.codec.Kind;
 
 /**
  * Removes the unfinished jobs and dead letters at the offsets {@code [first, end)} from all queues
  * of a partition, because their events are lost, and counts them as expired. The partition no
  * longer takes a retry of those events for a duplicate. Its key has the source id 0. Applying it
- * twice is harmless. Kind 10. Immutable.
+ * twice is harmless. Immutable.
  *
  * @param timeMs when the loss occurs, in epoch milliseconds, if that is after the entry's append
  *     time, as in a restore; otherwise 0
  */
+@Kind(10)
 public record GiveUp(long first, long end, long timeMs) implements QueueCommand {
+  public GiveUp {
+    if (first < 0 || first >= end) {
+      throw new IllegalArgumentException("invalid range of lost events: " + first + " to " + end);
+    }
+  }
+
   /** The caller must then remove these offsets from the index. */
   void applyTo(QueueState state, DueIndex index, long nowMs) {
     long count = state.removeWithin(index, first, end);
@@ -21,19 +26,5 @@ public record GiveUp(long first, long end, long timeMs) implements QueueCommand 
       state.expired += count;
       state.lastLossMs = Math.max(timeMs, nowMs);
     }
-  }
-
-  void writeTo(DataOutput out) throws IOException {
-    out.writeLong(first);
-    out.writeLong(end);
-    out.writeLong(timeMs);
-  }
-
-  static GiveUp readFrom(DataInput in) throws IOException {
-    var command = new GiveUp(in.readLong(), in.readLong(), in.readLong());
-    if (command.first < 0 || command.first >= command.end) {
-      throw new IOException("invalid range of lost events: " + command);
-    }
-    return command;
   }
 }

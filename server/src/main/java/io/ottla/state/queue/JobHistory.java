@@ -1,10 +1,11 @@
 package io.ottla.state.queue;
 
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.ottla.platform.memory.HeapLimit;
-import java.io.DataInput;
-import java.io.DataOutput;
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.RecordCodecs;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -14,12 +15,6 @@ import java.util.stream.Stream;
 /**
  * The latest failures and changes of one queue's jobs in one partition. An unchanged job that is
  * accepted at its first delivery has no entry. Not thread-safe.
- *
- * <h2>Checkpoint format</h2>
- *
- * <pre>{@code
- * int count | count × (byte type | long first, end, timeMs | int delivery | UTF reason)
- * }</pre>
  */
 public final class JobHistory {
   /** Bounds the linear searches, and the size of a query's result. */
@@ -29,6 +24,9 @@ public final class JobHistory {
 
   /** The heap usage of a non-empty reason without its characters. */
   private static final int REASON_BYTES = 40;
+
+  private static final BinaryCodec<List<Entry>> ENTRIES =
+      RecordCodecs.listOf(Entry.class, ENTRY_BYTES);
 
   /** Oldest first. */
   private final ArrayList<Entry> entries = new ArrayList<>();
@@ -47,8 +45,6 @@ public final class JobHistory {
     CANCELLED,
     REDRIVEN,
     ACCEPTED;
-
-    private static final List<Type> BY_CODE = List.of(values());
 
     /** Returns the name used in the HTTP API and between nodes. */
     @JsonValue
@@ -127,26 +123,11 @@ public final class JobHistory {
     return heapBytes;
   }
 
-  void writeTo(DataOutput out) throws IOException {
-    out.writeInt(entries.size());
-    for (Entry entry : entries) {
-      out.writeByte(Type.BY_CODE.indexOf(entry.type()));
-      out.writeLong(entry.first());
-      out.writeLong(entry.end());
-      out.writeLong(entry.timeMs());
-      out.writeInt(entry.delivery());
-      out.writeUTF(entry.reason());
-    }
+  void writeTo(BinaryWriter out) {
+    ENTRIES.write(entries, out);
   }
 
-  void readFrom(DataInput in) throws IOException {
-    for (int remaining = HeapLimit.readCount(in, ENTRY_BYTES); remaining > 0; remaining--) {
-      int code = in.readUnsignedByte();
-      if (code >= Type.BY_CODE.size()) {
-        throw new IOException("unknown job history type: type=" + code);
-      }
-      Type type = Type.BY_CODE.get(code);
-      add(new Entry(type, in.readLong(), in.readLong(), in.readLong(), in.readInt(), in.readUTF()));
-    }
+  void readFrom(ByteBuffer in) throws IOException {
+    ENTRIES.read(in).forEach(this::add);
   }
 }

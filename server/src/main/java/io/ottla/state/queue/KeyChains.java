@@ -1,10 +1,10 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Varint;
-import java.io.DataInput;
-import java.io.DataOutput;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -162,28 +162,28 @@ final class KeyChains {
         + chainedEvents * CHAINED_EVENT_BYTES;
   }
 
-  void writeTo(DataOutput out) throws IOException {
-    out.writeInt(keyByHead.size());
+  void writeTo(BinaryWriter out) {
+    out.putInt(keyByHead.size());
     for (KeyedOffset head : headsWithin(0, QueueState.NEVER)) {
       long[] chain = chainOf(head.keyHash());
-      out.writeLong(head.offset());
-      out.writeLong(head.keyHash());
-      out.writeInt(chain.length);
+      out.putLong(head.offset());
+      out.putLong(head.keyHash());
+      out.putInt(chain.length);
       for (long offset : chain) {
-        out.writeLong(offset);
+        out.putLong(offset);
       }
     }
   }
 
-  void readFrom(DataInput in) throws IOException {
-    for (int keys = HeapLimit.readCount(in, KEY_BYTES); keys > 0; keys--) {
-      long headOffset = in.readLong();
-      long keyHash = in.readLong();
+  void readFrom(ByteBuffer in) throws IOException {
+    for (int keys = StandardCodecs.readCount(in, KEY_BYTES); keys > 0; keys--) {
+      long headOffset = in.getLong();
+      long keyHash = in.getLong();
       setHead(headOffset, keyHash);
-      int chained = in.readInt();
+      int chained = in.getInt();
       HeapLimit.charge(chained > 0 ? CHAIN_BYTES : 0);
       for (int remaining = chained; remaining > 0; remaining--) {
-        add(in.readLong(), keyHash);
+        add(in.getLong(), keyHash);
       }
     }
   }

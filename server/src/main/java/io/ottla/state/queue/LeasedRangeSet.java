@@ -1,9 +1,9 @@
 package io.ottla.state.queue;
 
-import io.ottla.platform.memory.HeapLimit;
-import java.io.DataInput;
-import java.io.DataOutput;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.StandardCodecs;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -174,24 +174,17 @@ final class LeasedRangeSet {
     return (long) size() * RANGE_BYTES + takeTimes.heapBytes() + takeIdBytes;
   }
 
-  void writeTo(DataOutput out) throws IOException {
-    out.writeInt(size());
+  void writeTo(BinaryWriter out) {
+    out.putInt(size());
     for (DeliveryRange range : byOffset.values()) {
-      out.writeLong(range.first());
-      out.writeLong(range.end());
-      out.writeInt(range.deliveries());
-      out.writeLong(range.dueMs());
-      out.writeLong(range.lease());
+      DeliveryRange.LEASED_CODEC.write(range, out);
       TakeIds.write(takeIdsOf(range), out);
     }
   }
 
-  void readFrom(DataInput in) throws IOException {
-    for (int remaining = HeapLimit.readCount(in, RANGE_BYTES); remaining > 0; remaining--) {
-      add(
-          new DeliveryRange(
-              in.readLong(), in.readLong(), in.readInt(), in.readLong(), in.readLong(), ""),
-          TakeIds.read(in));
+  void readFrom(ByteBuffer in) throws IOException {
+    for (int remaining = StandardCodecs.readCount(in, RANGE_BYTES); remaining > 0; remaining--) {
+      add(DeliveryRange.LEASED_CODEC.read(in), TakeIds.read(in));
     }
   }
 }

@@ -2,11 +2,10 @@ package io.ottla.state.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.platform.memory.HeapLimit;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Varint;
-import java.io.DataInput;
-import java.io.DataOutput;
 import java.io.IOException;
 import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
@@ -381,33 +380,23 @@ final class PackedRangeSet {
     return page;
   }
 
-  void writeTo(DataOutput out) throws IOException {
-    out.writeInt(index.byOffset.size());
+  void writeTo(BinaryWriter out) {
+    out.putInt(index.byOffset.size());
     for (Page page : index.byOffset.values()) {
-      out.writeInt(page.bytes.length);
-      out.write(page.bytes);
+      out.putBytes(ByteBuffer.wrap(page.bytes));
     }
   }
 
-  void readFrom(DataInput in) throws IOException {
-    for (int remaining = HeapLimit.readCount(in, PAGE_BYTES); remaining > 0; remaining--) {
-      int sizeBytes = in.readInt();
-      if (sizeBytes < 0 || sizeBytes > MAX_ENCODED_PAGE_BYTES) {
+  void readFrom(ByteBuffer in) throws IOException {
+    for (int remaining = StandardCodecs.readCount(in, PAGE_BYTES); remaining > 0; remaining--) {
+      int sizeBytes = in.getInt();
+      if (sizeBytes < 0 || sizeBytes > Math.min(MAX_ENCODED_PAGE_BYTES, in.remaining())) {
         throw new StreamCorruptedException("invalid page of ranges: sizeBytes=" + sizeBytes);
       }
-      link(new Page(decode(readPage(in, sizeBytes))));
+      byte[] bytes = new byte[sizeBytes];
+      in.get(bytes);
+      link(new Page(decode(bytes)));
     }
-  }
-
-  /** Allocates in steps, because a forged size can be much larger than the input. */
-  private static byte[] readPage(DataInput in, int sizeBytes) throws IOException {
-    byte[] bytes = {};
-    while (bytes.length < sizeBytes) {
-      int from = bytes.length;
-      bytes = Arrays.copyOf(bytes, Math.min(sizeBytes, Math.max(2 * from, 4096)));
-      in.readFully(bytes, from, bytes.length - from);
-    }
-    return bytes;
   }
 
   private static byte[] encode(List<DeliveryRange> ranges, int reasonChars) {

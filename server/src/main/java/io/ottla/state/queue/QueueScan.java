@@ -1,15 +1,17 @@
 package io.ottla.state.queue;
 
-import io.ottla.platform.memory.HeapLimit;
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan.Match;
 import io.ottla.state.queue.Scan.QueueMatches;
-import java.io.DataInput;
-import java.io.DataOutput;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +56,11 @@ final class QueueScan {
   private static final int MIN_READY_EVENTS = 256;
   private static final int MAX_CLEARED_KEYS = 100;
   private static final int CLEARED_KEY_BYTES = 90;
+
+  private static final BinaryCodec<ScanRules> RULES = RecordCodecs.of(ScanRules.class);
+  private static final BinaryCodec<ErrorRun> ERRORS = RecordCodecs.of(ErrorRun.class);
+  private static final BinaryCodec<Map<Long, Long>> CLEARED_KEYS =
+      RecordCodecs.mapOf(Long.class, Long.class);
   private static final String KEY_CLEARED = "its key was cleared";
 
   final QueueState state;
@@ -389,42 +396,34 @@ final class QueueScan {
     return keys == null ? 0 : keys.heapBytes() + (long) clearedKeys.size() * CLEARED_KEY_BYTES;
   }
 
-  void writeTo(DataOutput out) throws IOException {
-    rules.writeTo(out);
-    out.writeLong(revision);
-    out.writeLong(errorsSinceMatch);
-    out.writeLong(lastErrorMs);
-    lastErrors.writeTo(out);
-    out.writeBoolean(isAttached);
-    out.writeBoolean(hasUnadmittedEvents);
+  void writeTo(BinaryWriter out) {
+    RULES.write(rules, out);
+    out.putLong(revision);
+    out.putLong(errorsSinceMatch);
+    out.putLong(lastErrorMs);
+    ERRORS.write(lastErrors, out);
+    out.putBoolean(isAttached);
+    out.putBoolean(hasUnadmittedEvents);
     blocked.writeTo(out);
     rescan.writeTo(out);
-    out.writeInt(clearedKeys.size());
-    for (var cleared : clearedKeys.entrySet()) {
-      out.writeLong(cleared.getKey());
-      out.writeLong(cleared.getValue());
-    }
+    CLEARED_KEYS.write(clearedKeys, out);
     if (keys != null) {
       keys.writeTo(out);
     }
   }
 
-  static QueueScan readFrom(DataInput in, QueueState state, PartitionScan partition, long sourceId)
+  static QueueScan readFrom(ByteBuffer in, QueueState state, PartitionScan partition, long sourceId)
       throws IOException {
-    QueueScan scan = new QueueScan(state, partition, sourceId, ScanRules.readFrom(in));
-    scan.revision = in.readLong();
-    scan.errorsSinceMatch = in.readLong();
-    scan.lastErrorMs = in.readLong();
-    scan.lastErrors = ErrorRun.readFrom(in);
-    scan.isAttached = in.readBoolean();
-    scan.hasUnadmittedEvents = in.readBoolean();
+    QueueScan scan = new QueueScan(state, partition, sourceId, RULES.read(in));
+    scan.revision = in.getLong();
+    scan.errorsSinceMatch = in.getLong();
+    scan.lastErrorMs = in.getLong();
+    scan.lastErrors = ERRORS.read(in);
+    scan.isAttached = in.get() != 0;
+    scan.hasUnadmittedEvents = in.get() != 0;
     scan.blocked.readFrom(in);
     scan.rescan.readFrom(in);
-    for (int remaining = HeapLimit.readCount(in, HeapLimit.LIST_ELEMENT_BYTES);
-        remaining > 0;
-        remaining--) {
-      scan.rememberCleared(in.readLong(), in.readLong());
-    }
+    CLEARED_KEYS.read(in).forEach(scan::rememberCleared);
     if (scan.keys != null) {
       scan.keys.readFrom(in);
     }

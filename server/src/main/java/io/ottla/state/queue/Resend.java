@@ -1,18 +1,17 @@
 package io.ottla.state.queue;
 
+import io.ottla.platform.codec.Kind;
 import io.ottla.state.queue.QueueResult.ResendResult;
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Returns finished events and dead letters to a queue, with a new delivery count. Unfinished and
- * deleted events are ignored, so that no event is pending twice. Kind 7.
+ * deleted events are ignored, so that no event is pending twice.
  *
  * @param offsets at most {@value #MAX_OFFSETS}, in strictly ascending order
  */
+@Kind(7)
 public record Resend(List<Long> offsets) implements QueueCommand {
   public static final int MAX_OFFSETS = 1000;
 
@@ -55,20 +54,5 @@ public record Resend(List<Long> offsets) implements QueueCommand {
         || state.suspects.overlaps(offset, end)
         || (scan != null
             && (scan.blocked.overlaps(offset, end) || scan.rescan.overlaps(offset, end)));
-  }
-
-  void writeTo(DataOutput out) throws IOException {
-    out.writeInt(offsets.size());
-    for (long offset : offsets) {
-      out.writeLong(offset);
-    }
-  }
-
-  static Resend readFrom(DataInput in) throws IOException {
-    List<Long> offsets = new ArrayList<>();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      offsets.add(in.readLong());
-    }
-    return new Resend(offsets);
   }
 }

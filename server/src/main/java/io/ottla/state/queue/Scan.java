@@ -1,24 +1,22 @@
 package io.ottla.state.queue;
 
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
+import io.ottla.platform.codec.Kind;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What the leader found in the offsets {@code [fromOffset, endOffset)} of a partition, for any
  * number of its queues. Apply must not read the log, so this command carries the result. Applying
- * it late or twice is harmless; see {@link ScanTable}. Kind 5. Immutable.
+ * it late or twice is harmless; see {@link ScanTable}. Immutable.
  *
  * @param revision the {@link ScanTable.Plan#revision} on which the scan is based
  * @param queues each detached queue that took part, and each attached queue that has a match or a
  *     filter error, or whose part ends early
  */
+@Kind(5)
 public record Scan(
     long revision, Scope scope, long fromOffset, long endOffset, List<QueueMatches> queues)
     implements QueueCommand {
@@ -40,9 +38,7 @@ public record Scan(
     SHARED,
 
     /** None: the scan resolves redriven events of the listed queue. */
-    RESCAN;
-
-    private static final List<Scope> BY_CODE = List.of(values());
+    RESCAN
   }
 
   /**
@@ -78,58 +74,5 @@ public record Scan(
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JDK has SHA-256", e);
     }
-  }
-
-  void writeTo(DataOutput out) throws IOException {
-    out.writeLong(revision);
-    out.writeByte(Scope.BY_CODE.indexOf(scope));
-    out.writeLong(fromOffset);
-    out.writeLong(endOffset);
-    out.writeInt(queues.size());
-    for (QueueMatches queue : queues) {
-      out.writeLong(queue.sourceId());
-      out.writeLong(queue.endOffset());
-      out.writeInt(queue.matches().size());
-      for (Match match : queue.matches()) {
-        out.writeLong(match.offset());
-        out.writeLong(match.keyHash());
-        out.writeLong(match.dueMs());
-      }
-      out.writeInt(queue.errors().size());
-      for (ErrorRun run : queue.errors()) {
-        run.writeTo(out);
-      }
-    }
-  }
-
-  static Scan readFrom(DataInput in) throws IOException {
-    long revision = in.readLong();
-    int code = in.readUnsignedByte();
-    if (code >= Scope.BY_CODE.size()) {
-      throw new IOException("unknown scan scope: scope=" + code);
-    }
-    long fromOffset = in.readLong();
-    long endOffset = in.readLong();
-    List<QueueMatches> queues = new ArrayList<>();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      queues.add(new QueueMatches(in.readLong(), in.readLong(), readMatches(in), readErrors(in)));
-    }
-    return new Scan(revision, Scope.BY_CODE.get(code), fromOffset, endOffset, queues);
-  }
-
-  private static List<Match> readMatches(DataInput in) throws IOException {
-    List<Match> matches = new ArrayList<>();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      matches.add(new Match(in.readLong(), in.readLong(), in.readLong()));
-    }
-    return matches;
-  }
-
-  private static List<ErrorRun> readErrors(DataInput in) throws IOException {
-    List<ErrorRun> errors = new ArrayList<>();
-    for (int remaining = in.readInt(); remaining > 0; remaining--) {
-      errors.add(ErrorRun.readFrom(in));
-    }
-    return errors;
   }
 }

@@ -1,9 +1,5 @@
 package io.ottla.state.queue;
 
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
-
 /**
  * The settings of a queue that depend on the content of its events. Immutable.
  *
@@ -22,14 +18,5 @@ public record ScanRules(String filter, boolean orderedByKey) {
   /** Returns whether the queue receives its events through {@link Scan} commands. */
   public boolean needsScan() {
     return orderedByKey || !filter.isEmpty();
-  }
-
-  void writeTo(DataOutput out) throws IOException {
-    out.writeUTF(filter);
-    out.writeBoolean(orderedByKey);
-  }
-
-  static ScanRules readFrom(DataInput in) throws IOException {
-    return new ScanRules(in.readUTF(), in.readBoolean());
   }
 }

@@ -2,13 +2,13 @@ package io.ottla.state.queue;
 
 import static io.ottla.state.queue.QueueState.NEVER;
 
-import io.ottla.platform.memory.HeapLimit;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.state.queue.QueueResult.ClearKeyResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.queue.Scan.QueueMatches;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -454,39 +454,40 @@ public final class ScanTable {
     return partitions.isEmpty();
   }
 
-  void writeTo(DataOutputStream out) throws IOException {
-    out.writeInt(partitions.size());
+  void writeTo(BinaryWriter out) {
+    out.putInt(partitions.size());
     for (var entry : partitions.entrySet()) {
-      QueueCodec.writeKey(entry.getKey(), out);
-      out.writeLong(entry.getValue().nextOffset);
-      out.writeLong(entry.getValue().revision);
-      out.writeLong(entry.getValue().lastAttachRevision);
+      QueueCodec.KEY.write(entry.getKey(), out);
+      out.putLong(entry.getValue().nextOffset);
+      out.putLong(entry.getValue().revision);
+      out.putLong(entry.getValue().lastAttachRevision);
     }
     List<QueueScan> queues =
         states.values().stream().map(state -> state.scan).filter(Objects::nonNull).toList();
-    out.writeInt(queues.size());
+    out.putInt(queues.size());
     for (QueueScan queue : queues) {
-      queue.writeTo(QueueCodec.writeKey(queue.key(), out));
+      QueueCodec.KEY.write(queue.key(), out);
+      queue.writeTo(out);
     }
   }
 
   /** Reads the rest of a checkpoint whose queue states have been loaded. */
-  void readFrom(DataInputStream in) throws IOException {
+  void readFrom(ByteBuffer in) throws IOException {
 
-    for (int remaining = HeapLimit.readCount(in, QueueState.EMPTY_BYTES);
+    for (int remaining = StandardCodecs.readCount(in, QueueState.EMPTY_BYTES);
         remaining > 0;
         remaining--) {
-      QueueKey key = QueueCodec.readKey(in);
+      QueueKey key = QueueCodec.KEY.read(in);
       PartitionScan partition = new PartitionScan(key.topicId(), key.partition());
-      partition.nextOffset = in.readLong();
-      partition.revision = in.readLong();
-      partition.lastAttachRevision = in.readLong();
+      partition.nextOffset = in.getLong();
+      partition.revision = in.getLong();
+      partition.lastAttachRevision = in.getLong();
       partitions.put(key, partition);
     }
-    for (int remaining = HeapLimit.readCount(in, QueueState.EMPTY_BYTES);
+    for (int remaining = StandardCodecs.readCount(in, QueueState.EMPTY_BYTES);
         remaining > 0;
         remaining--) {
-      QueueKey key = QueueCodec.readKey(in);
+      QueueKey key = QueueCodec.KEY.read(in);
       QueueState state = Objects.requireNonNull(states.get(key));
       PartitionScan partition = Objects.requireNonNull(partitions.get(key.withSource(0)));
       QueueScan queue = QueueScan.readFrom(in, state, partition, key.sourceId());

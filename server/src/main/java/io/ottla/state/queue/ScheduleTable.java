@@ -2,7 +2,8 @@ package io.ottla.state.queue;
 
 import static io.ottla.state.queue.QueueState.NEVER;
 
-import io.ottla.platform.memory.HeapLimit;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
@@ -10,9 +11,8 @@ import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.queue.DueIndex.Position;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Delay;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -376,18 +376,19 @@ public final class ScheduleTable {
     return indexes.isEmpty();
   }
 
-  void writeTo(DataOutputStream out) throws IOException {
-    out.writeInt(indexes.size());
+  void writeTo(BinaryWriter out) {
+    out.putInt(indexes.size());
     for (var entry : indexes.entrySet()) {
-      entry.getValue().writeTo(QueueCodec.writeKey(entry.getKey(), out));
+      QueueCodec.KEY.write(entry.getKey(), out);
+      entry.getValue().writeTo(out);
     }
   }
 
-  void readFrom(DataInputStream in) throws IOException {
-    for (int remaining = HeapLimit.readCount(in, DueIndex.CHUNK_BYTES);
+  void readFrom(ByteBuffer in) throws IOException {
+    for (int remaining = StandardCodecs.readCount(in, DueIndex.CHUNK_BYTES);
         remaining > 0;
         remaining--) {
-      indexes.put(QueueCodec.readKey(in), DueIndex.readFrom(in));
+      indexes.put(QueueCodec.KEY.read(in), DueIndex.readFrom(in));
     }
     indexes.forEach((key, index) -> usage.add(key.topicId().toString(), index.heapBytes()));
   }

@@ -2,13 +2,13 @@ package io.ottla.state.queue;
 
 import static io.ottla.state.queue.QueueState.NEVER;
 
-import io.ottla.platform.memory.HeapLimit;
+import io.ottla.platform.codec.BinaryWriter;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.state.queue.QueueTable.QueueKey;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -46,10 +46,10 @@ final class StateTransfers {
   /** Serializes a state, which must not share the scan position of its partition. */
   static List<RestoreState> toCommands(QueueState state, int chunkBytes) {
     byte[] bytes =
-        QueueCodec.encode(
+        BinaryWriter.encode(
             out -> {
               state.writeTo(out);
-              out.writeBoolean(state.scan != null);
+              out.putBoolean(state.scan != null);
               if (state.scan != null) {
                 state.scan.writeTo(out);
               }
@@ -83,15 +83,16 @@ final class StateTransfers {
 
   private QueueState decode(QueueKey key, byte[] bytes) {
     try {
-      DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
+      ByteBuffer in = ByteBuffer.wrap(bytes);
       QueueState state = QueueState.readFrom(in);
-      if (in.readBoolean()) {
+      if (in.get() != 0) {
         state.scan = QueueScan.readFrom(in, state, scans.partitionOf(key), key.sourceId());
       }
       returnLeasedEvents(state);
       return state;
-    } catch (IOException e) {
-      throw new UncheckedIOException("invalid queue state from a backup: key=" + key, e);
+    } catch (IOException | BufferUnderflowException e) {
+      throw new UncheckedIOException(
+          new CorruptEntryException("invalid queue state from a backup: key=" + key, e));
     }
   }
 
@@ -128,17 +129,20 @@ final class StateTransfers {
     return incomplete.isEmpty();
   }
 
-  void writeTo(DataOutputStream out) throws IOException {
+  void writeTo(BinaryWriter out) {
     for (var entry : incomplete.entrySet()) {
-      QueueCodec.writeKey(entry.getKey(), out).writeInt(entry.getValue().length);
-      out.write(entry.getValue());
+      QueueCodec.KEY.write(entry.getKey(), out);
+      out.putBytes(ByteBuffer.wrap(entry.getValue()));
     }
   }
 
-  /** Reads the rest of a stream whose bytes are all available. */
-  void readFrom(DataInputStream in) throws IOException {
-    while (in.available() > 0) {
-      incomplete.put(QueueCodec.readKey(in), in.readNBytes(HeapLimit.readCount(in, 1)));
+  /** Reads the rest of the buffer. */
+  void readFrom(ByteBuffer in) throws IOException {
+    while (in.hasRemaining()) {
+      QueueKey key = QueueCodec.KEY.read(in);
+      byte[] bytes = new byte[StandardCodecs.readCount(in, 1)];
+      in.get(bytes);
+      incomplete.put(key, bytes);
     }
   }
 }

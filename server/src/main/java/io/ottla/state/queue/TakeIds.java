@@ -1,8 +1,8 @@
 package io.ottla.state.queue;
 
-import java.io.DataInput;
-import java.io.DataOutput;
+import io.ottla.platform.codec.BinaryWriter;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
@@ -45,21 +45,21 @@ final class TakeIds {
     return ARRAY_HEADER_BYTES + Math.ceilDiv(ids.length, 2L) * Long.BYTES;
   }
 
-  static void write(int[] ids, DataOutput out) throws IOException {
-    out.writeByte(ids.length);
+  static void write(int[] ids, BinaryWriter out) {
+    out.putByte(ids.length);
     for (int id : ids) {
-      out.writeInt(id);
+      out.putInt(id);
     }
   }
 
-  static int[] read(DataInput in) throws IOException {
-    int count = in.readUnsignedByte();
+  static int[] read(ByteBuffer in) throws IOException {
+    int count = Byte.toUnsignedInt(in.get());
     if (count == 0 || count > MAX_COUNT) {
       throw new IOException("invalid number of take ids: count=" + count);
     }
     int[] ids = new int[count];
     for (int i = 0; i < count; i++) {
-      ids[i] = in.readInt();
+      ids[i] = in.getInt();
     }
     return ids;
   }

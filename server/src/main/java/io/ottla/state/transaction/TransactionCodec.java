@@ -1,8 +1,8 @@
 package io.ottla.state.transaction;
 
+import io.ottla.platform.codec.CorruptEntryException;
 import io.ottla.platform.json.JsonMappers;
 import io.ottla.platform.json.JsonWithBuffers;
-import io.ottla.state.producer.CorruptEntryException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import tools.jackson.databind.DeserializationFeature;

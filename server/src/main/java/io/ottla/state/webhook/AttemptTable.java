@@ -1,12 +1,12 @@
 package io.ottla.state.webhook;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.state.webhook.AttemptQuery.AttemptPage;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -27,13 +27,6 @@ import java.util.function.Supplier;
 /**
  * The attempt logs of the webhooks in one data group replica.
  *
- * <h2>Checkpoint format</h2>
- *
- * <pre>{@code
- * (long topicId msb, lsb | int partition | long sourceId | long owner | int sizeBytes
- *  | LoggedAttempts) for each log                                        big-endian
- * }</pre>
- *
  * <h2>Invariants</h2>
  *
  * <ul>
@@ -48,7 +41,8 @@ import java.util.function.Supplier;
  * Thread-safe; modified only by the apply thread. All fields are guarded by {@code this}.
  */
 public final class AttemptTable {
-  private static final int LOG_HEADER_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
+  private static final BinaryCodec<List<AttemptLog>> LOGS =
+      RecordCodecs.listOf(AttemptLog.class, 4 * HeapLimit.MAP_ENTRY_BYTES);
   private static final Comparator<QueueKey> KEY_ORDER =
       Comparator.comparing(QueueKey::topicId)
           .thenComparingInt(QueueKey::partition)
@@ -190,16 +184,7 @@ public final class AttemptTable {
   }
 
   private static byte[] serialize(List<AttemptLog> snapshot) {
-    ByteBuffer out =
-        ByteBuffer.allocate(
-            snapshot.stream().mapToInt(log -> LOG_HEADER_BYTES + log.bytes().length).sum());
-    for (AttemptLog log : snapshot) {
-      UUID topicId = log.key().topicId();
-      out.putLong(topicId.getMostSignificantBits()).putLong(topicId.getLeastSignificantBits());
-      out.putInt(log.key().partition()).putLong(log.key().sourceId()).putLong(log.owner());
-      out.putInt(log.bytes().length).put(log.bytes());
-    }
-    return out.array();
+    return snapshot.isEmpty() ? new byte[0] : LOGS.encode(snapshot);
   }
 
   /**
@@ -208,16 +193,8 @@ public final class AttemptTable {
    * @throws IOException if the bytes are malformed
    */
   public synchronized void load(byte[] bytes) throws IOException {
-    var in = new DataInputStream(new ByteArrayInputStream(bytes));
-    while (in.available() > 0) {
-      var key = new QueueKey(new UUID(in.readLong(), in.readLong()), in.readInt(), in.readLong());
-      long owner = in.readLong();
-      int sizeBytes = in.readInt();
-      if (sizeBytes < 0 || sizeBytes > in.available()) {
-        throw new IOException("attempt log exceeds its section: sizeBytes=" + sizeBytes);
-      }
-      HeapLimit.charge(4L * HeapLimit.MAP_ENTRY_BYTES);
-      put(new AttemptLog(key, owner, in.readNBytes(sizeBytes)));
+    if (bytes.length > 0) {
+      LOGS.decode(ByteBuffer.wrap(bytes)).forEach(this::put);
     }
   }
 }

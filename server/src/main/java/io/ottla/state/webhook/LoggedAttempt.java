@@ -2,6 +2,8 @@ package io.ottla.state.webhook;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.StandardCodecs;
 import java.nio.ByteBuffer;
 
 /**
@@ -34,6 +36,13 @@ public record LoggedAttempt(
 
   /** The length to which {@code eventId} and {@code detail} are truncated. */
   public static final int MAX_TEXT_CHARS = 256;
+
+  /** Hand-written, because a webhook has an attempt for each event. */
+  public static final BinaryCodec<LoggedAttempt> CODEC =
+      BinaryCodec.of(
+          LoggedAttempt.class,
+          (attempt, out) -> out.putBytes(ByteBuffer.wrap(attempt.toBytes())),
+          in -> readFrom(StandardCodecs.readSlice(in)));
 
   /** The size of the fields before the first length. */
   private static final int FIXED_BYTES = 2 * Long.BYTES + Short.BYTES + 3 * Integer.BYTES;

@@ -4,7 +4,6 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.storage.log.LogCheckpoint.AbortIndexSummary;
 import io.ottla.storage.log.LogRepair.ScrubResult;
-import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.BatchPosition;
 import io.ottla.storage.segment.CorruptRange;

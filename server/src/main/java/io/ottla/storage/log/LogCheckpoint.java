@@ -1,21 +1,19 @@
 package io.ottla.storage.log;
 
+import io.ottla.platform.codec.HeapBytes;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.FileLinker;
 import io.ottla.platform.memory.HeapLimit;
-import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.segment.LeaderEpochCache.EpochStart;
 import io.ottla.storage.segment.LogFile;
 import io.ottla.storage.segment.RemoteSegment;
 import io.ottla.storage.segment.Segment;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
-import java.io.DataInput;
-import java.io.DataOutput;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -23,19 +21,7 @@ import java.util.Map;
  * The state of a log at a point in time, sufficient to truncate its files back to that point.
  * Immutable.
  *
- * <pre>{@code
- * byte version | long startOffset | long endOffset
- * int segmentCount, each:     long baseOffset | long sizeBytes | long lastAppendTimeMs
- *                             | long maxTimestampMs | long firstAppendTimeMs
- *                             | int compactions
- * int epochCount, each:       int epoch | long startOffset
- * int openCount, each:        long producerId | long firstOffset
- * int abortIndexCount, each:  long baseOffset | long sizeBytes | long firstOffset | long endOffset
- * int remoteCount, each:      long baseOffset | UTF key | long sizeBytes | UTF sha256
- *                             | long logBytes
- * }</pre>
- *
- * <p>The encoding has no checksum, because the enclosing checkpoint file has one.
+ * <p>It is stored in a data group's checkpoint, in the format that {@link RecordCodecs} derives.
  *
  * @param startOffset the first readable offset
  * @param endOffset the offset of the next record to be appended
@@ -48,12 +34,11 @@ import java.util.Map;
 public record LogCheckpoint(
     long startOffset,
     long endOffset,
-    List<SegmentSummary> segments,
+    @HeapBytes(Segment.HEAP_BYTES) List<SegmentSummary> segments,
     List<EpochStart> epochs,
-    List<TransactionRange> openTransactions,
-    List<AbortIndexSummary> abortIndexes,
+    @HeapBytes(HeapLimit.MAP_ENTRY_BYTES) List<TransactionRange> openTransactions,
+    @HeapBytes(Segment.HEAP_BYTES) List<AbortIndexSummary> abortIndexes,
     Map<Long, RemoteSegment> remoteSegments) {
-  private static final int VERSION = 5;
 
   /**
    * The size of an abort index, and the offsets {@code [firstOffset, endOffset)} that its
@@ -89,6 +74,9 @@ public record LogCheckpoint(
       throw new IllegalArgumentException(
           "invalid log checkpoint: startOffset=%d endOffset=%d segments=%d"
               .formatted(startOffset, endOffset, segments.size()));
+    }
+    if (openTransactions.stream().anyMatch(range -> range.endOffset() != TransactionRange.OPEN)) {
+      throw new IllegalArgumentException("an open transaction has an end offset");
     }
   }
 
@@ -187,107 +175,5 @@ public record LogCheckpoint(
       files.add(new LogFile(Path.of(index.fileName()), index.sizeBytes()));
     }
     return files;
-  }
-
-  public void writeTo(DataOutput out) throws IOException {
-    out.writeByte(VERSION);
-    out.writeLong(startOffset);
-    out.writeLong(endOffset);
-    out.writeInt(segments.size());
-    for (SegmentSummary segment : segments) {
-      out.writeLong(segment.baseOffset());
-      out.writeLong(segment.sizeBytes());
-      out.writeLong(segment.lastAppendTimeMs());
-      out.writeLong(segment.maxTimestampMs());
-      out.writeLong(segment.firstAppendTimeMs());
-      out.writeInt(segment.compactions());
-    }
-    out.writeInt(epochs.size());
-    for (EpochStart epoch : epochs) {
-      out.writeInt(epoch.epoch());
-      out.writeLong(epoch.startOffset());
-    }
-    out.writeInt(openTransactions.size());
-    for (TransactionRange range : openTransactions) {
-      out.writeLong(range.producerId());
-      out.writeLong(range.firstOffset());
-    }
-    out.writeInt(abortIndexes.size());
-    for (AbortIndexSummary index : abortIndexes) {
-      out.writeLong(index.baseOffset());
-      out.writeLong(index.sizeBytes());
-      out.writeLong(index.firstOffset());
-      out.writeLong(index.endOffset());
-    }
-    writeRemoteSegments(out);
-  }
-
-  private void writeRemoteSegments(DataOutput out) throws IOException {
-    out.writeInt(remoteSegments.size());
-    for (SegmentSummary segment : segments) {
-      RemoteSegment object = remoteSegments.get(segment.baseOffset());
-      if (object != null) {
-        out.writeLong(segment.baseOffset());
-        out.writeUTF(object.key());
-        out.writeLong(object.sizeBytes());
-        out.writeUTF(object.sha256());
-        out.writeLong(object.logBytes());
-      }
-    }
-  }
-
-  /**
-   * Deserializes the output of {@link #writeTo}.
-   *
-   * @throws IOException if the input is truncated or has an unsupported version
-   */
-  public static LogCheckpoint readFrom(DataInput in) throws IOException {
-    int version = in.readUnsignedByte();
-    if (version != VERSION) {
-      throw new IOException("unsupported log checkpoint version " + version);
-    }
-    long startOffset = in.readLong();
-    long endOffset = in.readLong();
-    int segmentCount = HeapLimit.readCount(in, Segment.HEAP_BYTES);
-    List<SegmentSummary> segments = new ArrayList<>();
-    for (int i = 0; i < segmentCount; i++) {
-      segments.add(readSegment(in));
-    }
-    int epochCount = HeapLimit.readCount(in, HeapLimit.LIST_ELEMENT_BYTES);
-    List<EpochStart> epochs = new ArrayList<>();
-    for (int i = 0; i < epochCount; i++) {
-      epochs.add(new EpochStart(in.readInt(), in.readLong()));
-    }
-    List<TransactionRange> open = new ArrayList<>();
-    for (int remaining = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
-        remaining > 0;
-        remaining--) {
-      open.add(new TransactionRange(in.readLong(), in.readLong(), TransactionRange.OPEN));
-    }
-    List<AbortIndexSummary> indexes = new ArrayList<>();
-    for (int remaining = HeapLimit.readCount(in, Segment.HEAP_BYTES); remaining > 0; remaining--) {
-      indexes.add(
-          new AbortIndexSummary(in.readLong(), in.readLong(), in.readLong(), in.readLong()));
-    }
-    Map<Long, RemoteSegment> remote = new HashMap<>();
-    for (int remaining = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
-        remaining > 0;
-        remaining--) {
-      remote.put(
-          in.readLong(),
-          new RemoteSegment(in.readUTF(), in.readLong(), in.readUTF(), in.readLong()));
-    }
-    return new LogCheckpoint(startOffset, endOffset, segments, epochs, open, indexes, remote);
-  }
-
-  private static SegmentSummary readSegment(DataInput in) throws IOException {
-    long baseOffset = in.readLong();
-    long sizeBytes = in.readLong();
-    long lastAppendTimeMs = in.readLong();
-    long maxTimestampMs = in.readLong();
-    long firstAppendTimeMs = in.readLong();
-    int compactions = in.readInt();
-    return new SegmentSummary(
-        baseOffset, compactions, sizeBytes, lastAppendTimeMs, maxTimestampMs, firstAppendTimeMs);
   }
 }

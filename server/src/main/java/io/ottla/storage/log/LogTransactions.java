@@ -57,22 +57,6 @@ public final class LogTransactions {
     this.openFiles = openFiles;
   }
 
-  /**
-   * The offset range in which a producer's transactional batches belong to one transaction.
-   *
-   * @param endOffset the exclusive end, or {@link #OPEN} if the transaction has not ended
-   */
-  public record TransactionRange(long producerId, long firstOffset, long endOffset) {
-    public static final long OPEN = Long.MAX_VALUE;
-
-    public boolean contains(RecordBatch batch) {
-      return batch.isTransactional()
-          && batch.producerId() == producerId
-          && firstOffset <= batch.baseOffset()
-          && batch.baseOffset() < endOffset;
-    }
-  }
-
   /** Begins a transaction at the log end offset, unless the producer already has an open one. */
   public void begin(long producerId, long endOffset) {
     firstOpenOffset = Math.min(firstOpenOffset, endOffset);

@@ -1,5 +1,8 @@
 package io.ottla.storage.log;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.CorruptEntryException;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.GrowableBuffer;
 import io.ottla.storage.record.Varint;
@@ -25,6 +28,15 @@ public final class RetainedOffsets {
 
   /** Retains every offset. */
   static final RetainedOffsets ALL = new RetainedOffsets(ByteBuffer.allocate(0));
+
+  /** Decodes a copy, because an unfinished erasure keeps it for longer than its entry exists. */
+  public static final BinaryCodec<RetainedOffsets> CODEC =
+      BinaryCodec.of(
+          RetainedOffsets.class,
+          (offsets, out) -> out.putBytes(offsets.bytes()),
+          in ->
+              decode(ByteBuffer.wrap(StandardCodecs.readBytes(in)))
+                  .orElseThrow(() -> new CorruptEntryException("malformed retained offsets")));
 
   private static final int MAX_PAIR_BYTES = 10;
 

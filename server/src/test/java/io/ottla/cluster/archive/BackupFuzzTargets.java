@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
+import io.ottla.platform.codec.DerivedFuzzTarget;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.replication.api.TestEntries;
@@ -70,6 +71,7 @@ public final class BackupFuzzTargets {
                 BackupFuzzTargets::restoreMetadata)
             .rejectingWith(IllegalArgumentException.class));
     targets.add(DataGroupFuzzTarget.create());
+    targets.add(DerivedFuzzTarget.create());
     return targets;
   }
 

@@ -27,10 +27,11 @@ class OutcomeCodecTest {
 
     assertThat(HexFormat.of().formatHex(encoded))
         .isEqualTo(
-            "01ffffffffffffffff"
+            "01ffffffffffffffff00000002"
                 + "0100000000000000010000000000000002"
-                + "02000000000000000300000001"
-                + "000000000000000400000000000000050000000600000000000000070000000000000008");
+                + "0200000000000000030000000000000001"
+                + "000000000000000400000000000000050000000600000000000000070000000000000008"
+                + "0000000000");
     assertThat(OutcomeCodec.decode(ByteBuffer.wrap(encoded))).isEqualTo(USUAL);
   }
 
@@ -51,7 +52,9 @@ class OutcomeCodecTest {
 
   @Test
   void malformedOutcomeIsRejected() {
-    for (String hex : List.of("", "02", "01ff", "01ffffffffffffffff03", "01ffffffffffffffff0100")) {
+    for (String hex :
+        List.of(
+            "", "02", "01ff", "01ffffffffffffffff0000000103", "01ffffffffffffffff000000010100")) {
       assertThatThrownBy(() -> OutcomeCodec.decode(ByteBuffer.wrap(HexFormat.of().parseHex(hex))))
           .isInstanceOf(IOException.class);
     }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.Checkpoint;
@@ -16,9 +17,11 @@ import io.ottla.state.datagroup.DataEntryCodec;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.datagroup.OtherReplicas;
 import io.ottla.state.datagroup.PartitionDirectories;
+import io.ottla.state.datagroup.PartitionMetadata;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionListener;
+import io.ottla.storage.log.LogCheckpoint;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
@@ -42,6 +45,14 @@ class ReplayMemoryTest {
   private static final int LIMIT_BYTES = 64 << 10;
   private static final int MANY = 2_000;
   private static final String EXCEEDED = "the state in the backup needs more than";
+  // The ordinals of StateComponent.Tag.
+  private static final int GROUPS = 0;
+  private static final int QUEUES = 1;
+  private static final int TRANSACTIONS = 2;
+
+  /** The size of no partitions, no expired producers and no split, apart from its children. */
+  private static final int BYTES_BEFORE_CHILDREN = 32;
+
   private static final UUID TOPIC_ID = new UUID(7, 7);
   private static final PartitionConfig CONFIG =
       PartitionConfig.of(TopicConfig.defaults(-1).withSegmentBytes(1024));
@@ -59,19 +70,37 @@ class ReplayMemoryTest {
   static Stream<Arguments> sections() {
     byte[] json = ("[" + "{},".repeat(MANY) + "1]").getBytes(UTF_8);
     return Stream.of(
-        argumentSet("partitions", 1, afterZeros(0).putInt(MANY)),
-        argumentSet("group records", 2, afterZeros(0).putInt(1).putInt(MANY)),
+        argumentSet("partitions", afterZeros(0).putInt(MANY)),
+        argumentSet("group records", section(GROUPS, afterZeros(0).putInt(1).putInt(MANY))),
         argumentSet(
             "values of a group record",
-            2,
-            afterZeros(0).putInt(1).putInt(1).putInt(json.length).put(json).putInt(0)),
-        argumentSet("expired producers", 3, afterZeros(0).putInt(MANY)),
-        argumentSet("HTTP producers", 3, afterZeros(4).putInt(1).put(new byte[20]).putInt(MANY)),
-        argumentSet("Kafka producers", 4, afterZeros(4).putInt(1).put(new byte[20]).putInt(MANY)),
-        argumentSet("queues", 6, afterZeros(24).putInt(MANY)),
-        argumentSet("scheduled events", 6, afterZeros(28).putInt(1).put(new byte[36]).putInt(MANY)),
-        argumentSet("children of a split", 7, afterZeros(20).putInt(MANY)),
-        argumentSet("transactions", 8, afterZeros(0).putInt(json.length).put(json)));
+            section(
+                GROUPS, afterZeros(0).putInt(1).putInt(1).putInt(json.length).put(json).putInt(0))),
+        argumentSet("expired producers", afterZeros(4).putInt(MANY)),
+        argumentSet("HTTP producers", afterLog().putInt(MANY)),
+        argumentSet("Kafka producers", afterLog().putInt(0).putInt(MANY)),
+        argumentSet("queues", section(QUEUES, afterZeros(24).putInt(MANY))),
+        argumentSet(
+            "scheduled events",
+            section(QUEUES, afterZeros(28).putInt(1).put(new byte[36]).putInt(MANY))),
+        argumentSet("children of a split", afterZeros(BYTES_BEFORE_CHILDREN).putInt(MANY)),
+        argumentSet(
+            "transactions", section(TRANSACTIONS, afterZeros(0).putInt(json.length).put(json))));
+  }
+
+  private static ByteBuffer section(int tag, ByteBuffer body) {
+    ByteBuffer state = afterZeros(BYTES_BEFORE_CHILDREN).putInt(0).putInt(1);
+    return state.put((byte) tag).putInt(body.position()).put(body.flip());
+  }
+
+  /** Returns the start of a list with one partition, up to its producers. */
+  private static ByteBuffer afterLog() {
+    var metadata = new PartitionMetadata(TOPIC_ID, "t", 0, 1, 0);
+    return afterZeros(0)
+        .putInt(1)
+        .put(RecordCodecs.of(PartitionMetadata.class).encode(metadata))
+        .put(RecordCodecs.of(PartitionConfig.class).encode(CONFIG))
+        .put(RecordCodecs.of(LogCheckpoint.class).encode(LogCheckpoint.emptyAt(0)));
   }
 
   private static ByteBuffer afterZeros(int count) {
@@ -80,9 +109,8 @@ class ReplayMemoryTest {
 
   @ParameterizedTest
   @MethodSource("sections")
-  void checkpointIsRejectedBeforeItsElementsAreDecoded(int tag, ByteBuffer section)
-      throws IOException {
-    forgeSection(1, tag, section);
+  void checkpointIsRejectedBeforeItsElementsAreDecoded(ByteBuffer content) throws IOException {
+    forgeState(1, content);
 
     assertThatThrownBy(() -> replay(Set.of(1))).hasMessageContaining(EXCEEDED);
     assertThat(scratch).isEmptyDirectory();
@@ -91,11 +119,11 @@ class ReplayMemoryTest {
   @Test
   void groupsThatFitSeparatelyAreLimitedTogether() throws IOException {
     for (int group = 1; group <= ScriptedBackup.GROUPS; group++) {
-      ByteBuffer expiredProducers = afterZeros(0).putInt(300);
+      ByteBuffer expiredProducers = afterZeros(4).putInt(300);
       for (long id = 0; id < 600; id += 2) {
         expiredProducers.putLong(id).putLong(id);
       }
-      forgeSection(group, 3, expiredProducers.putInt(0));
+      forgeState(group, expiredProducers.put(new byte[32])); // The rest is empty.
     }
     replay(Set.of(1));
 
@@ -150,9 +178,8 @@ class ReplayMemoryTest {
             group.lastContentIndex() + 1, 1, 1, DataEntryCodec.encode(List.of(command))));
   }
 
-  private void forgeSection(int group, int tag, ByteBuffer section) throws IOException {
-    ByteBuffer state = afterZeros(0).put((byte) 2).putInt(1);
-    state.put((byte) tag).putInt(section.position()).put(section.flip());
+  private void forgeState(int group, ByteBuffer content) throws IOException {
+    ByteBuffer state = afterZeros(0).put((byte) 3).putInt(group).put(content.flip());
     backup.forgeCheckpoint(
         group, new Checkpoint(new UUID(0, group), 1, 0, List.of(), state.flip()).toBytes());
   }

@@ -3,6 +3,7 @@ package io.ottla.state.datagroup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.codec.CorruptEntryException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.datagroup.DataCommand.AlterPartition;
@@ -16,9 +17,9 @@ import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.datagroup.DataCommand.RestorePartition;
 import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.TestPartitionConfigs;
-import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
@@ -27,7 +28,6 @@ import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
-import io.ottla.storage.record.Delay;
 import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -60,73 +60,33 @@ class DataEntryCodecTest {
     }
   }
 
-  /** The format must not change, because existing journals contain these bytes. */
   @Test
-  void encodingMatchesVersionOneFormat() throws CorruptEntryException {
-    UUID topic = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
-    SequenceDedupToken token =
-        new SequenceDedupToken(
-            new ProducerKey(12, (short) 3),
-            1000,
-            new Mark(7, 0x55aa),
-            new Mark(9, 0x66bb),
-            1234,
-            Owner.ANONYMOUS);
-    ByteBuffer batch = ByteBuffer.wrap(new byte[] {1, 2, 3});
-    PartitionConfig config = TestPartitionConfigs.of(4096, 1000, -1, 8192, true);
-    List<DataCommand> commands =
-        List.of(
-            new Append(topic, 2, batch, Optional.of(token)),
-            new Append(topic, 2, batch, Optional.empty()),
-            new CreatePartition(topic, "liked", 1, config),
-            new AlterPartition(topic, 1, config),
-            new DropPartition(topic, 1),
-            new AdvanceLogStartOffset(topic, 0, 99),
-            new Compact(
-                topic, 0, new Compaction(16, 80, Compression.LZ4, retainAllExcept(16, 20, 21))),
-            new ExpireProducers(List.of(12L, 13L)),
-            new EvictSequences(1000, 16),
-            new RestorePartition(topic, "liked", 1, config, 99),
-            new AppendAt(topic, 2, 99, batch, List.of(new Delay(1, 2, 1000))),
-            new Append(
-                topic, 2, batch, Optional.of(new DedupToken.OfBatch(false, 0, Owner.ANONYMOUS))),
-            new ExpireIdleProducers(StateKind.KAFKA_PRODUCER_STATE, 1000));
-    String id = "00112233445566778899aabbccddeeff";
-    String configHex =
-        "0000000000001000"
-            + "00000000000003e8"
-            + "ffffffffffffffff"
-            + "0000000000002000"
-            + "000000000001d4c0"
-            + "01";
-    String ownerHex = "09" + "616e6f6e796d6f7573";
-    String hex =
-        "010000000d"
-            + ("01" + "00000061" + id + "00000002" + "02" + "000000000000000c" + "0003")
-            + ("00000000000003e8" + "0000000000000007" + "00000000000055aa")
-            + ("0000000000000009" + "00000000000066bb" + "00000000000004d2" + ownerHex)
-            + ("00000000" + "01" + "010203")
-            + ("01" + "00000018" + id + "00000002" + "00" + "010203")
-            + ("02" + "00000042" + id + "00000001" + configHex + "6c696b6564")
-            + ("03" + "0000003d" + id + "00000001" + configHex)
-            + ("04" + "00000014" + id + "00000001")
-            + ("05" + "0000001c" + id + "00000000" + "0000000000000063")
-            + ("06" + "00000027" + id + "00000000" + "0000000000000010" + "0000000000000050")
-            + ("03" + "0804")
-            + ("07" + "00000014" + "00000002" + "000000000000000c" + "000000000000000d")
-            + ("08" + "0000000c" + "00000000000003e8" + "00000010")
-            + ("09" + "0000004a" + id + "00000001" + "0000000000000063" + configHex)
-            + "6c696b6564"
-            + ("0a" + "00000033" + id + "00000002" + "0000000000000063")
-            + ("00000001" + "00000001" + "00000002" + "00000000000003e8" + "010203")
-            + ("01" + "0000002b" + id + "00000002" + "03" + "00" + "0000000000000000")
-            + (ownerHex + "010203")
-            + ("0b" + "00000009" + "00" + "00000000000003e8");
+  void rejectsComponentsThatAreOutOfRange() {
+    var config = TestPartitionConfigs.of(1, 1, 1, 1, true);
+    var topic = new UUID(1, 1);
 
-    ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
+    assertRejectedWithLastBytes(new RestorePartition(topic, "t", 0, config, 0), "ff00000000000000");
+    assertRejectedWithLastBytes(new AlterPartition(topic, 0, config), "0000000000000000000000");
+    assertRejectedWithLastBytes(new EvictSequences(0, 0), "ffffffff");
+    assertRejectedWithLastBytes(new ExpireProducers(List.of()), "00000001");
+    assertRejectedWithLastBytes(
+        new ExpireIdleProducers(
+            ExpireIdleProducers.KINDS.getFirst(), 0, Optional.of(Owner.ANONYMOUS)),
+        "01");
+    assertRejectedWithLastBytes(
+        new Compact(topic, 0, new Compaction(0, 9, Compression.NONE, retainAllExcept(0, 1))), "ff");
+    assertRejectedWithLastBytes(
+        new DataCommand.SetLimits(StateLimits.UNLIMITED.with(StateKind.EVENT_IDS, 1)),
+        "ff00000000000000");
+  }
 
-    assertThat(DataEntryCodec.decode(bytes)).isEqualTo(commands);
-    assertThat(DataEntryCodec.encode(commands)).isEqualTo(bytes);
+  private static void assertRejectedWithLastBytes(DataCommand command, String hex) {
+    ByteBuffer entry = DataEntryCodec.encode(List.of(command));
+    byte[] forged = HexFormat.of().parseHex(hex);
+    entry.put(entry.limit() - forged.length, forged);
+
+    assertThatThrownBy(() -> DataEntryCodec.decode(entry))
+        .isInstanceOf(CorruptEntryException.class);
   }
 
   @Test
@@ -151,7 +111,7 @@ class DataEntryCodecTest {
   @Test
   void rejectsUnknownVersionTrailingBytesAndTruncation() {
     ByteBuffer entry = DataEntryCodec.encode(List.of(new DropPartition(new UUID(1, 1), 1)));
-    ByteBuffer newer = ByteBuffer.wrap(bytesOf(entry)).put(0, (byte) 2);
+    ByteBuffer newer = ByteBuffer.wrap(bytesOf(entry)).put(0, (byte) 3);
     ByteBuffer longer = ByteBuffer.allocate(entry.limit() + 1).put(entry.duplicate()).rewind();
     ByteBuffer shorter = entry.duplicate().limit(entry.limit() - 1);
 

@@ -2,6 +2,7 @@ package io.ottla.state.datagroup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.codec.RecordCodecs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
@@ -28,8 +29,7 @@ class ErasedOffsetsTest {
           .isLessThanOrEqualTo(erased.tailSet(from).size());
     }
 
-    ByteBuffer bytes = ByteBuffer.allocate(counts.sizeBytes());
-    counts.write(bytes);
-    assertThat(ErasedOffsets.read(bytes.flip())).isEqualTo(counts);
+    var codec = RecordCodecs.of(ErasedOffsets.class);
+    assertThat(codec.decode(ByteBuffer.wrap(codec.encode(counts)))).isEqualTo(counts);
   }
 }

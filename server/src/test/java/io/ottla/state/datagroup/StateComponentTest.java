@@ -168,7 +168,6 @@ class StateComponentTest {
         .<Class<?>>extracting(StateComponent::getClass)
         .containsExactlyInAnyOrder(StateComponent.class.getPermittedSubclasses());
     assertThat(components).extracting(StateComponent::tag).containsExactlyInAnyOrder(Tag.values());
-    assertThat(Tag.values()).extracting(tag -> tag.id).doesNotHaveDuplicates();
   }
 
   @Test

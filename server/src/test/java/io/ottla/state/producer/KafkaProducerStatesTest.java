@@ -13,11 +13,8 @@ import io.ottla.state.producer.SequenceCheckResult.Gap;
 import io.ottla.state.producer.SequenceCheckResult.InOrder;
 import io.ottla.state.producer.SequenceCheckResult.OldDuplicate;
 import io.ottla.testkit.Seeds;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -140,9 +137,7 @@ class KafkaProducerStatesTest {
       expired.addKafka(List.of(id));
     }
 
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    expired.kafka().writeTo(new DataOutputStream(bytes));
-    assertThat(bytes.size()).isEqualTo(4 + 1_000 * 16);
+    assertThat(ProducerIdSet.CODEC.sizeBytes(expired.kafka())).isEqualTo(4 + 1_000 * 16);
     assertThat(expired.kafka().contains(29_997)).isTrue();
     assertThat(expired.kafka().contains(29_998)).isFalse();
     assertThat(expired.kafka().contains(1)).as("the oldest ranges are merged").isTrue();
@@ -171,8 +166,7 @@ class KafkaProducerStatesTest {
       byte[] corrupt = intact.clone();
       corrupt[bit / 8] ^= (byte) (1 << bit % 8);
       try {
-        KafkaProducerStates.Snapshot.readFrom(
-            new DataInputStream(new ByteArrayInputStream(corrupt)));
+        KafkaProducerStates.Snapshot.CODEC.read(ByteBuffer.wrap(corrupt));
         accepted++;
       } catch (IOException e) {
         assertThat(e).isNotNull();
@@ -289,17 +283,13 @@ class KafkaProducerStatesTest {
     assertThat(usage.used()).as(description).isZero();
     producers =
         new KafkaProducerStates(
-            KafkaProducerStates.Snapshot.readFrom(
-                new DataInputStream(new ByteArrayInputStream(saved))),
-            usage);
+            KafkaProducerStates.Snapshot.CODEC.read(ByteBuffer.wrap(saved)), usage);
     assertThat(usage.used()).as(description).isEqualTo(heldBytes);
     assertThat(serialize(producers.snapshot())).as(description).isEqualTo(saved);
   }
 
-  private static byte[] serialize(KafkaProducerStates.Snapshot snapshot) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    snapshot.writeTo(new DataOutputStream(bytes));
-    return bytes.toByteArray();
+  private static byte[] serialize(KafkaProducerStates.Snapshot snapshot) {
+    return KafkaProducerStates.Snapshot.CODEC.encode(snapshot);
   }
 
   private SequenceCheckResult checkSequence(int epoch, int baseSequence, int count) {

@@ -3,17 +3,14 @@ package io.ottla.state.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.codec.CorruptEntryException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -133,7 +130,7 @@ class SequenceWindowTest {
         new SequenceWindow(restored).find(random.nextInt(300));
         accepted++;
       } catch (IOException e) {
-        assertThat(e).as("seed %d", seed).isInstanceOfAny(CORRUPT, EOFException.class);
+        assertThat(e).as("seed %d", seed).isInstanceOf(CORRUPT);
       }
     }
     assertThat(accepted)
@@ -249,11 +246,9 @@ class SequenceWindowTest {
       expired.add(id);
       model.add(id);
     }
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    expired.copy().writeTo(new DataOutputStream(bytes));
+    byte[] bytes = ProducerIdSet.CODEC.encode(expired.copy());
 
-    ProducerIdSet restored =
-        ProducerIdSet.readFrom(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
+    ProducerIdSet restored = ProducerIdSet.CODEC.decode(ByteBuffer.wrap(bytes));
 
     for (long id = -1; id < 3_001; id++) {
       assertThat(restored.contains(id)).as("seed %d id %d", seed, id).isEqualTo(model.contains(id));
@@ -261,9 +256,7 @@ class SequenceWindowTest {
     for (long id = 0; id < 3_000; id++) {
       expired.add(id);
     }
-    bytes.reset();
-    expired.writeTo(new DataOutputStream(bytes));
-    assertThat(bytes.size()).isEqualTo(Integer.BYTES + 2 * Long.BYTES);
+    assertThat(ProducerIdSet.CODEC.sizeBytes(expired)).isEqualTo(Integer.BYTES + 2 * Long.BYTES);
   }
 
   /**
@@ -291,13 +284,11 @@ class SequenceWindowTest {
         random.nextBoolean() ? 3 : random.nextInt());
   }
 
-  private static byte[] serialize(SequenceWindow.Snapshot snapshot) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    snapshot.writeTo(new DataOutputStream(bytes));
-    return bytes.toByteArray();
+  private static byte[] serialize(SequenceWindow.Snapshot snapshot) {
+    return SequenceWindow.Snapshot.CODEC.encode(snapshot);
   }
 
   private static SequenceWindow.Snapshot deserialize(byte[] bytes) throws IOException {
-    return SequenceWindow.Snapshot.readFrom(new DataInputStream(new ByteArrayInputStream(bytes)));
+    return SequenceWindow.Snapshot.CODEC.read(ByteBuffer.wrap(bytes));
   }
 }

@@ -2,11 +2,11 @@ package io.ottla.state.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.codec.BinaryWriter;
 import io.ottla.state.queue.DueIndex.Position;
 import io.ottla.testkit.Seeds;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -31,8 +31,8 @@ class DueIndexTest {
       long dueByMs = random.nextInt(1000);
       index.removeIf(dueByMs, entry -> entry.offset() % 7 != 0);
       model.removeIf(entry -> entry.dueMs() <= dueByMs && entry.offset() % 7 != 0);
-      byte[] checkpoint = QueueCodec.encode(index::writeTo);
-      index = DueIndex.readFrom(new DataInputStream(new ByteArrayInputStream(checkpoint)));
+      byte[] checkpoint = BinaryWriter.encode(index::writeTo);
+      index = DueIndex.readFrom(ByteBuffer.wrap(checkpoint));
 
       assertThat(index.heapBytes()).as("seed %d", seed).isEqualTo(10L * model.size());
       for (int i = 0; i < 20; i++) {

@@ -2,7 +2,6 @@ package io.ottla.state.queue;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.common.io.ByteStreams;
 import java.io.StreamCorruptedException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -14,7 +13,7 @@ class ForgedLengthsTest {
     byte[] bytes =
         ByteBuffer.allocate(24).putLong(0).putInt(1).putLong(0).putInt(Integer.MAX_VALUE).array();
 
-    assertThatThrownBy(() -> DueIndex.readFrom(ByteStreams.newDataInput(bytes)))
+    assertThatThrownBy(() -> DueIndex.readFrom(ByteBuffer.wrap(bytes)))
         .isInstanceOf(StreamCorruptedException.class);
   }
 
@@ -22,7 +21,7 @@ class ForgedLengthsTest {
   void rangeSetRejectsAHugePage() {
     byte[] bytes = ByteBuffer.allocate(8).putInt(1).putInt(Integer.MAX_VALUE).array();
 
-    assertThatThrownBy(() -> new PackedRangeSet().readFrom(ByteStreams.newDataInput(bytes)))
+    assertThatThrownBy(() -> new PackedRangeSet().readFrom(ByteBuffer.wrap(bytes)))
         .isInstanceOf(StreamCorruptedException.class);
   }
 
@@ -30,7 +29,7 @@ class ForgedLengthsTest {
   void rangeSetRejectsAPageWithTooManyRanges() {
     byte[] bytes = ByteBuffer.allocate(1_008).putInt(1).putInt(1_000).array();
 
-    assertThatThrownBy(() -> new PackedRangeSet().readFrom(ByteStreams.newDataInput(bytes)))
+    assertThatThrownBy(() -> new PackedRangeSet().readFrom(ByteBuffer.wrap(bytes)))
         .hasMessageContaining("too many ranges");
   }
 }

@@ -2,10 +2,10 @@ package io.ottla.state.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.codec.BinaryWriter;
 import io.ottla.testkit.Seeds;
-import java.io.ByteArrayInputStream;
-import java.io.DataInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -35,10 +35,10 @@ class PackedRangeSetTest {
       }
       if (step % 100 == 0) {
         compare(set, model);
-        byte[] checkpoint = QueueCodec.encode(set::writeTo);
+        byte[] checkpoint = BinaryWriter.encode(set::writeTo);
         long heapBytes = set.heapBytes();
         set = new PackedRangeSet();
-        set.readFrom(new DataInputStream(new ByteArrayInputStream(checkpoint)));
+        set.readFrom(ByteBuffer.wrap(checkpoint));
         assertThat(set.heapBytes()).as("seed %d", seed).isEqualTo(heapBytes);
       }
     }

@@ -24,7 +24,7 @@ class QueueCommandTest {
 
     assertThatThrownBy(() -> QueueCommand.read(ByteBuffer.wrap(bytes)))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("unknown ack type");
+        .hasMessageContaining("invalid AckType: unknown constant");
   }
 
   @Test

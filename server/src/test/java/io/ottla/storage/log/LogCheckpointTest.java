@@ -3,15 +3,13 @@ package io.ottla.storage.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.RecordCodecs;
 import io.ottla.storage.log.LogCheckpoint.AbortIndexSummary;
-import io.ottla.storage.log.LogTransactions.TransactionRange;
 import io.ottla.storage.segment.LeaderEpochCache.EpochStart;
 import io.ottla.storage.segment.SegmentSummary;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -19,13 +17,16 @@ import org.junit.jupiter.api.Test;
 
 /** Pins the serialized format, which must not change because it is persisted in checkpoints. */
 class LogCheckpointTest {
+  static final BinaryCodec<LogCheckpoint> CODEC = RecordCodecs.of(LogCheckpoint.class);
+
   private static final String OFFSETS_AND_SEGMENT_COUNT =
       "0000000000000003" + "0000000000000014" + "00000001";
   private static final String SEGMENT =
-      ("0000000000000002" + "0000000000000190" + "0000000000000007")
+      ("0000000000000002" + "00000004" + "0000000000000190" + "0000000000000007")
           + ("0000000000000008" + "0000000000000006");
   private static final String EPOCHS = "00000001" + "00000005" + "0000000000000003";
-  private static final String OPEN = "00000001" + "0000000000000009" + "0000000000000010";
+  private static final String OPEN =
+      "00000001" + "0000000000000009" + "0000000000000010" + "7fffffffffffffff";
   private static final String ABORT_INDEXES =
       "00000001"
           + "0000000000000002"
@@ -38,7 +39,7 @@ class LogCheckpointTest {
   @Test
   void encodesSegmentsEpochsAndTransactions() throws IOException {
     String hex =
-        ("05" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + "00000004")
+        (OFFSETS_AND_SEGMENT_COUNT + SEGMENT)
             + (EPOCHS + OPEN + ABORT_INDEXES + NO_REMOTE_SEGMENTS);
     LogCheckpoint checkpoint =
         new LogCheckpoint(
@@ -50,23 +51,25 @@ class LogCheckpointTest {
             List.of(new AbortIndexSummary(2, 36, 4, 6)),
             Map.of());
 
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    checkpoint.writeTo(new DataOutputStream(bytes));
-
-    assertThat(HexFormat.of().formatHex(bytes.toByteArray())).isEqualTo(hex);
+    assertThat(HexFormat.of().formatHex(CODEC.encode(checkpoint))).isEqualTo(hex);
     assertThat(read(hex)).isEqualTo(checkpoint);
   }
 
   @Test
-  void rejectsUnknownVersion() {
-    assertThatThrownBy(() -> read("00" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + EPOCHS))
-        .isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> read("03" + OFFSETS_AND_SEGMENT_COUNT + SEGMENT + "00000004" + EPOCHS))
-        .isInstanceOf(IOException.class);
+  void rejectsTruncatedAndInconsistentBytes() {
+    String start = OFFSETS_AND_SEGMENT_COUNT + SEGMENT + EPOCHS;
+    String end = ABORT_INDEXES + NO_REMOTE_SEGMENTS;
+
+    for (String hex :
+        List.of(
+            start,
+            "ff" + start.substring(2) + OPEN + end,
+            start + OPEN.replace("7f", "00") + end)) {
+      assertThatThrownBy(() -> read(hex)).isInstanceOf(IOException.class);
+    }
   }
 
   private static LogCheckpoint read(String hex) throws IOException {
-    return LogCheckpoint.readFrom(
-        new DataInputStream(new ByteArrayInputStream(HexFormat.of().parseHex(hex))));
+    return CODEC.decode(ByteBuffer.wrap(HexFormat.of().parseHex(hex)));
   }
 }

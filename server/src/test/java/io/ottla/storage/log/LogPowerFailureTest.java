@@ -2,16 +2,13 @@ package io.ottla.storage.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.platform.codec.BinaryWriter;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SimulatedDisk.PowerFailureException;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.testkit.Seeds;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -137,9 +134,11 @@ class LogPowerFailureTest {
         log = PartitionLog.create(disk, LOG_DIR, config, openFiles);
         return;
       }
-      DataInputStream in = new DataInputStream(new ByteArrayInputStream(checkpointBytes));
-      appliedCount = in.readInt();
-      log = PartitionLog.restore(disk, LOG_DIR, config, openFiles, LogCheckpoint.readFrom(in));
+      ByteBuffer in = ByteBuffer.wrap(checkpointBytes);
+      appliedCount = in.getInt();
+      log =
+          PartitionLog.restore(
+              disk, LOG_DIR, config, openFiles, LogCheckpointTest.CODEC.decode(in));
       assertThat(log.capture().checkpoint()).isEqualTo(expectedCheckpoint(appliedCount));
     }
 
@@ -163,16 +162,15 @@ class LogPowerFailureTest {
      */
     private void checkpoint(int interleavedOperations) throws IOException {
       LogCapture capture = log.capture();
-      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-      DataOutputStream out = new DataOutputStream(bytes);
-      out.writeInt(appliedCount);
-      capture.checkpoint().writeTo(out);
+      byte[] bytes =
+          BinaryWriter.encode(
+              out -> LogCheckpointTest.CODEC.write(capture.checkpoint(), out.putInt(appliedCount)));
       for (int i = Math.min(interleavedOperations, 5); i > 0; i--) {
         operations.get(appliedCount).applyTo(log);
         appliedCount++;
       }
       capture.flush();
-      disk.writeDurably(CHECKPOINT_FILE, bytes.toByteArray());
+      disk.writeDurably(CHECKPOINT_FILE, bytes);
       Logs.deleteObsoleteFiles(capture);
     }
 

@@ -23,10 +23,9 @@ import io.ottla.testkit.Seeds;
 import io.ottla.testkit.TestScale;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -318,10 +317,8 @@ class LogTieringTest {
     LogCapture capture = log.capture();
     capture.flush();
     log.close();
-    var bytes = new ByteArrayOutputStream();
-    capture.checkpoint().writeTo(new DataOutputStream(bytes));
-    var checkpoint =
-        LogCheckpoint.readFrom(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
+    byte[] bytes = LogCheckpointTest.CODEC.encode(capture.checkpoint());
+    var checkpoint = LogCheckpointTest.CODEC.decode(ByteBuffer.wrap(bytes));
     return PartitionLog.restore(disk, log.directory(), CONFIG, new OpenFileCache(3), checkpoint);
   }
 

@@ -15,10 +15,6 @@ import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
 import io.ottla.testkit.Seeds;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -348,9 +344,7 @@ class PartitionLogTest {
   }
 
   private static LogCheckpoint roundTrip(LogCheckpoint checkpoint) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    checkpoint.writeTo(new DataOutputStream(bytes));
-    return LogCheckpoint.readFrom(
-        new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
+    return LogCheckpointTest.CODEC.decode(
+        ByteBuffer.wrap(LogCheckpointTest.CODEC.encode(checkpoint)));
   }
 }

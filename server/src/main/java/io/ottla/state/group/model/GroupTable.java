@@ -2,17 +2,16 @@ package io.ottla.state.group.model;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.ottla.platform.codec.BinaryCodec;
+import io.ottla.platform.codec.HeapBytes;
+import io.ottla.platform.codec.RecordCodecs;
+import io.ottla.platform.codec.StandardCodecs;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.UsageCounter;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -44,6 +43,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupTable implements GroupView {
   private static final int VERSION = 1;
+  private static final BinaryCodec<Saved> CODEC =
+      RecordCodecs.of(
+          Saved.class,
+          // Copies, so that an unknown record does not keep the whole checkpoint in memory.
+          BinaryCodec.of(
+              ByteBuffer.class,
+              (bytes, out) -> out.putBytes(bytes),
+              in -> ByteBuffer.wrap(StandardCodecs.readBytes(in))));
+
+  private record Saved(int version, @HeapBytes(HeapLimit.MAP_ENTRY_BYTES) List<KeyValue> records) {}
 
   private final Map<String, Group> groups = new ConcurrentHashMap<>();
 
@@ -183,29 +192,15 @@ public final class GroupTable implements GroupView {
    * @throws IOException if the bytes are corrupt or have an unsupported version
    */
   public void load(byte[] bytes) throws IOException {
-    DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
-    int version = in.readInt();
-    if (version != VERSION) {
+    Saved saved = CODEC.decode(ByteBuffer.wrap(bytes));
+    if (saved.version() != VERSION) {
       throw new GroupRecordException(
-          "group table was written by a newer version: version=" + version);
+          "group table was written by a newer version: version=" + saved.version());
     }
     groups.values().forEach(group -> usage.add(group.owner().id(), -GroupSize.heapBytes(group)));
     groups.clear();
     unknownRecords.clear();
-    int count = HeapLimit.readCount(in, HeapLimit.MAP_ENTRY_BYTES);
-    List<KeyValue> records = new ArrayList<>(Math.min(count, 1 << 16));
-    for (int i = 0; i < count; i++) {
-      records.add(new KeyValue(readBytes(in), readBytes(in)));
-    }
-    apply(records);
-  }
-
-  private static ByteBuffer readBytes(DataInputStream in) throws IOException {
-    int sizeBytes = in.readInt();
-    if (sizeBytes < 0 || sizeBytes > in.available()) {
-      throw new GroupRecordException("group table is corrupt: sizeBytes=" + sizeBytes);
-    }
-    return ByteBuffer.wrap(in.readNBytes(sizeBytes));
+    apply(saved.records());
   }
 
   /** A point-in-time copy of the table. Immutable, so {@link #toBytes} may run on any thread. */
@@ -220,26 +215,14 @@ public final class GroupTable implements GroupView {
 
     /** Serializes the snapshot in the checkpoint format described in {@link GroupTable}. */
     public byte[] toBytes() {
-      List<Map.Entry<ByteBuffer, ByteBuffer>> records = new ArrayList<>();
+      List<KeyValue> records = new ArrayList<>();
       var writer = new GroupRecordJson.Writer();
       groups.stream()
           .sorted(Comparator.comparing(Group::name))
           .flatMap(group -> recordsOf(group).stream())
           .forEach(record -> records.add(serialize(record, writer)));
-      records.addAll(unknownRecords.entrySet());
-      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-      DataOutputStream out = new DataOutputStream(bytes);
-      try {
-        out.writeInt(VERSION);
-        out.writeInt(records.size());
-        for (Map.Entry<ByteBuffer, ByteBuffer> record : records) {
-          writeBytes(out, record.getKey());
-          writeBytes(out, record.getValue());
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-      return bytes.toByteArray();
+      unknownRecords.forEach((key, value) -> records.add(new KeyValue(key, value)));
+      return CODEC.encode(new Saved(VERSION, records));
     }
 
     private static List<GroupRecord> recordsOf(Group group) {
@@ -258,16 +241,8 @@ public final class GroupTable implements GroupView {
       return records;
     }
 
-    private static Map.Entry<ByteBuffer, ByteBuffer> serialize(
-        GroupRecord record, GroupRecordJson.Writer writer) {
-      return Map.entry(GroupRecordJson.key(record), writer.value(record).orElseThrow());
-    }
-
-    private static void writeBytes(DataOutputStream out, ByteBuffer buffer) throws IOException {
-      byte[] bytes = new byte[buffer.remaining()];
-      buffer.duplicate().get(bytes);
-      out.writeInt(bytes.length);
-      out.write(bytes);
+    private static KeyValue serialize(GroupRecord record, GroupRecordJson.Writer writer) {
+      return new KeyValue(GroupRecordJson.key(record), writer.value(record).orElseThrow());
     }
   }
 

@@ -1,9 +1,9 @@
-package io.ottla.state.producer;
+package io.ottla.platform.codec;
 
 import java.io.IOException;
 
 /**
- * Thrown when a serialized entry, result or checkpoint is malformed or was written by a newer
+ * Thrown when a serialized entry, message or checkpoint is malformed or was written by a newer
  * version.
  */
 public final class CorruptEntryException extends IOException {
