@@ -53,10 +53,6 @@ public final class KafkaProducerStates {
         }
       }
     }
-
-    public boolean isEmpty() {
-      return producers.isEmpty();
-    }
   }
 
   /** Creates an instance from a snapshot. */
