@@ -1,11 +1,11 @@
 package io.ottla.cluster.listener;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.listener.PortAllocator.ClusterPorts;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -52,9 +52,7 @@ class PortAllocatorTest {
   @Test
   void rejectsPortsOfAnotherClusterAndNamesIt() {
     var error =
-        ServiceResult.errorOf(
-                () -> choice(DEFAULT_ADDRESS, List.of(), otherCluster(9200, 2)).validate(9199))
-            .orElseThrow();
+        errorOf(() -> choice(DEFAULT_ADDRESS, List.of(), otherCluster(9200, 2)).validate(9199));
 
     assertThat(error.code()).isEqualTo(ErrorCode.PORT_IN_USE);
     assertThat(error.detail()).contains("9199 to 9201").contains("other");
@@ -66,34 +64,17 @@ class PortAllocatorTest {
       int port = Math.min(socket.getLocalPort(), KafkaPorts.MAX_PORT - 2);
       int boundPort = socket.getLocalPort();
 
-      assertThat(
-              ServiceResult.errorOf(() -> choice(DEFAULT_ADDRESS, List.of()).validate(port))
-                  .orElseThrow()
-                  .detail())
+      assertThat(errorOf(() -> choice(DEFAULT_ADDRESS, List.of()).validate(port)).detail())
           .contains("is in use");
-      assertThat(
-              ServiceResult.errorOf(
-                  () ->
-                      choice(DEFAULT_ADDRESS, List.of(port, port + 1, port + 2, boundPort))
-                          .validate(port)))
-          .isEmpty();
+      choice(DEFAULT_ADDRESS, List.of(port, port + 1, port + 2, boundPort)).validate(port);
     }
   }
 
   @Test
   void rejectsPortRangeAboveMaximum() {
-    assertThat(
-            ServiceResult.errorOf(() -> choice(DEFAULT_ADDRESS, List.of()).validate(65_534))
-                .orElseThrow()
-                .code())
+    assertThat(errorOf(() -> choice(DEFAULT_ADDRESS, List.of()).validate(65_534)).code())
         .isEqualTo(ErrorCode.INVALID_REQUEST);
-    assertThat(
-            ServiceResult.errorOf(
-                () -> choice(DEFAULT_ADDRESS, List.of()).validate(KafkaPorts.ANY)))
-        .isEmpty();
-    assertThat(
-            ServiceResult.errorOf(
-                () -> choice(DEFAULT_ADDRESS, List.of()).validate(KafkaPorts.NONE)))
-        .isEmpty();
+    choice(DEFAULT_ADDRESS, List.of()).validate(KafkaPorts.ANY);
+    choice(DEFAULT_ADDRESS, List.of()).validate(KafkaPorts.NONE);
   }
 }

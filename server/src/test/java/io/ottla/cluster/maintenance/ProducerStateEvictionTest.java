@@ -111,7 +111,7 @@ class ProducerStateEvictionTest {
     List<Long> producers = new ArrayList<>();
     do {
       nowMs.incrementAndGet();
-      producers.add(value(register()).id());
+      producers.add(register().id());
     } while (publish(producers.getLast()) instanceof ServiceResult.Ok<?>);
 
     sweepAfter(ProducerStateEviction.RETRY_WINDOW.minusSeconds(10));
@@ -127,7 +127,7 @@ class ProducerStateEvictionTest {
   void ownerAtTheLimitLosesItsUnregisteredProducersFirstAndAfterTheRetryWindow()
       throws IOException {
     open(MEMORY);
-    long registered = value(register()).id();
+    long registered = register().id();
     ProduceResult ofRegistered = value(publish(registered));
     nowMs.addAndGet(ProducerStateEviction.UUID_RETRY_WINDOW.toMillis());
     List<ProduceResult> results = new ArrayList<>();
@@ -184,7 +184,8 @@ class ProducerStateEvictionTest {
   void registrationLimitExpiresTheLongestIdleProducer() throws IOException {
     open(withProducers(MEMORY, 9));
     List<Long> producers = new ArrayList<>();
-    while (register() instanceof ServiceResult.Ok<Producer>(Producer producer)) {
+    while (ServiceResult.of(this::register)
+        instanceof ServiceResult.Ok<Producer>(Producer producer)) {
       producers.add(producer.id());
       value(publish(producer.id()));
       nowMs.incrementAndGet();
@@ -192,7 +193,7 @@ class ProducerStateEvictionTest {
 
     sweepAfter(ProducerStateEviction.RETRY_WINDOW.plusSeconds(1));
 
-    value(register());
+    register();
     value(publish(producers.getLast()));
     assertThat(cluster.view().producer(producers.getFirst())).isEmpty();
   }
@@ -231,9 +232,8 @@ class ProducerStateEvictionTest {
     return (CommandResult) ((List<?>) applied.result()).getFirst();
   }
 
-  private ServiceResult<Producer> register() {
-    return ServiceResult.of(
-        () -> new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web"));
+  private Producer register() {
+    return new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web");
   }
 
   private ServiceResult<ProduceResult> publishUnregistered(int producer) {

@@ -86,11 +86,11 @@ class StateLimitsEnforcementTest {
     try (var deployment = open(withProducers(MEMORY, 5))) {
       List<Long> producers = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
-        producers.add(value(register(deployment)).id());
+        producers.add(register(deployment).id());
       }
       value(publish(deployment, producers.getFirst(), 1, "used"));
 
-      ServiceError error = error(register(deployment));
+      ServiceError error = errorOf(() -> register(deployment));
 
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
       assertThat(error.code().retriable()).isTrue();
@@ -101,7 +101,7 @@ class StateLimitsEnforcementTest {
       TestDeployment.repeatUntil(
           () -> cluster(deployment).maintenance().producerExpiry().sweep(),
           () -> cluster(deployment).view().producers().size() == 2);
-      value(register(deployment));
+      register(deployment);
       value(publish(deployment, producers.getFirst(), 1, "used"));
     }
   }
@@ -113,7 +113,7 @@ class StateLimitsEnforcementTest {
       ServiceResult<ProduceResult> result = null;
       long lastProducer = -1;
       while (!(result instanceof ServiceResult.Rejected<ProduceResult>) && accepted.size() < 100) {
-        lastProducer = value(register(deployment)).id();
+        lastProducer = register(deployment).id();
         result = publish(deployment, lastProducer, 1, "first");
         accepted.add(lastProducer);
       }
@@ -131,7 +131,7 @@ class StateLimitsEnforcementTest {
       value(publishWithoutSequence(deployment));
 
       nowMs.addAndGet(ProducerExpiry.IDLE_TIMEOUT.toMillis() + 1);
-      long newProducer = value(register(deployment)).id();
+      long newProducer = register(deployment).id();
       TestDeployment.repeatUntil(
           () -> cluster(deployment).maintenance().producerExpiry().sweep(),
           () ->
@@ -146,15 +146,15 @@ class StateLimitsEnforcementTest {
   void memoryPressureEvictsOldSequencesWithoutCausingDuplicates() throws IOException {
     try (var deployment = open(withStateBytes(MEMORY, 1_860_000))) {
       Cluster cluster = cluster(deployment);
-      long idleProducer = value(register(deployment)).id();
-      long busyProducer = value(register(deployment)).id();
+      long idleProducer = register(deployment).id();
+      long busyProducer = register(deployment).id();
       for (long sequence = 0; sequence < 60; sequence++) {
         value(publish(deployment, idleProducer, sequence, "v" + sequence));
       }
       nowMs.addAndGet(ProducerStateEviction.IDLE_THRESHOLD.toMillis() + 1);
       value(publish(deployment, busyProducer, 0, "v"));
       while (!usage(deployment).exceedsHalf()) {
-        value(publish(deployment, value(register(deployment)).id(), 1, "first"));
+        value(publish(deployment, register(deployment).id(), 1, "first"));
       }
       long bytesBefore = usage(deployment).used();
       ProduceResult newest = value(publish(deployment, idleProducer, 59, "v59"));
@@ -178,7 +178,7 @@ class StateLimitsEnforcementTest {
     try (var deployment = open(withStateBytes(MEMORY, 370_000))) {
       Cluster cluster = cluster(deployment);
       while (!usage(deployment).exceedsHalf()) {
-        value(publish(deployment, value(register(deployment)).id(), 1, "first"));
+        value(publish(deployment, register(deployment).id(), 1, "first"));
       }
       nowMs.addAndGet(ProducerStateEviction.IDLE_THRESHOLD.toMillis() + 1);
       AtomicInteger entries = new AtomicInteger();
@@ -210,10 +210,10 @@ class StateLimitsEnforcementTest {
     try (var deployment = open(withConsumers(MEMORY, 3));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
       Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
-      long first = value(createConsumer(consumerService)).consumerId();
-      value(createConsumer(consumerService));
+      long first = createConsumer(consumerService).consumerId();
+      createConsumer(consumerService);
 
-      ServiceError error = error(createConsumer(consumerService));
+      ServiceError error = errorOf(() -> createConsumer(consumerService));
 
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_CONSUMERS);
       assertThat(error.code().retriable()).isTrue();
@@ -221,7 +221,7 @@ class StateLimitsEnforcementTest {
       value(publishWithoutSequence(deployment));
       cluster(deployment)
           .submit(new MetadataCommand.UnregisterConsumer(first), HangTimeout.DURATION);
-      value(createConsumer(consumerService));
+      createConsumer(consumerService);
     }
   }
 
@@ -231,14 +231,14 @@ class StateLimitsEnforcementTest {
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
       Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
       List<Long> consumerIds = new ArrayList<>();
-      ServiceResult<ConsumerMembership> result = createConsumer(consumerService);
-      while (result instanceof ServiceResult.Ok<ConsumerMembership>(var member)
-          && consumerIds.size() < 50) {
-        consumerIds.add(member.consumerId());
-        result = createConsumer(consumerService);
-      }
 
-      ServiceError error = error(result);
+      ServiceError error =
+          errorOf(
+              () -> {
+                while (consumerIds.size() <= 50) {
+                  consumerIds.add(createConsumer(consumerService).consumerId());
+                }
+              });
 
       assertThat(consumerIds).hasSizeBetween(2, 10);
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_GROUPS);
@@ -248,7 +248,7 @@ class StateLimitsEnforcementTest {
       Awaitility.await()
           .until(() -> cluster(deployment).view().consumers().size() == consumerIds.size());
       consumerIds.forEach(id -> consumerService.delete(id));
-      value(createConsumer(consumerService));
+      createConsumer(consumerService);
     }
   }
 
@@ -263,9 +263,9 @@ class StateLimitsEnforcementTest {
 
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
       assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
-      assertThat(error(increasePartitions(deployment, 7)).code())
+      assertThat(errorOf(() -> increasePartitions(deployment, 7)).code())
           .isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
-      value(increasePartitions(deployment, 6));
+      increasePartitions(deployment, 6);
       value(publishWithoutSequence(deployment));
       new Topics(deployment.deployment()).delete(Optional.empty(), "large");
       topics.create(TestDeployment.topicRequest("more", 6));
@@ -296,29 +296,23 @@ class StateLimitsEnforcementTest {
         StateKind.HTTP_PRODUCER_STATE);
   }
 
-  private static ServiceResult<TopicDescription> increasePartitions(
-      TestDeployment deployment, int partitions) {
-    return ServiceResult.of(
-        () ->
-            new Topics(deployment.deployment())
-                .alter(TopicRequest.increasePartitions(Optional.empty(), "large", partitions)));
+  private static TopicDescription increasePartitions(TestDeployment deployment, int partitions) {
+    return new Topics(deployment.deployment())
+        .alter(TopicRequest.increasePartitions(Optional.empty(), "large", partitions));
   }
 
-  private static ServiceResult<ConsumerMembership> createConsumer(Consumers consumerService) {
-    return ServiceResult.of(
-        () ->
-            consumerService.create(
-                new Consumers.NewConsumer(
-                    Optional.empty(),
-                    Optional.empty(),
-                    new ConsumerSettings(
-                        List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
-                    MemberClient.UNKNOWN)));
+  private static ConsumerMembership createConsumer(Consumers consumerService) {
+    return consumerService.create(
+        new Consumers.NewConsumer(
+            Optional.empty(),
+            Optional.empty(),
+            new ConsumerSettings(
+                List.of("t"), new StartFrom.Earliest(), 45_000, true, Optional.empty()),
+            MemberClient.UNKNOWN));
   }
 
-  private static ServiceResult<Producer> register(TestDeployment deployment) {
-    return ServiceResult.of(
-        () -> new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web-1"));
+  private static Producer register(TestDeployment deployment) {
+    return new RegisterProducer(deployment.deployment()).register(Optional.empty(), "web-1");
   }
 
   private ServiceResult<ProduceResult> publish(

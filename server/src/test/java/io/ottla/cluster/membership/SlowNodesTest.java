@@ -1,12 +1,12 @@
 package io.ottla.cluster.membership;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.remote.FaultyProxy;
 import io.ottla.replication.rpc.PeerFiles;
@@ -46,8 +46,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Tag("soak")
 @Isolated("a command's timeout allows one delayed handshake, but not an election as well")
 class SlowNodesTest {
-  private static final ServiceResult<Done> LATE_RESPONSE =
-      ServiceResult.rejected(ErrorCode.BROKER_FAILED, "a late response");
+  private static final ServiceError LATE_RESPONSE =
+      ServiceError.of(ErrorCode.BROKER_FAILED, "a late response");
 
   @TempDir private Path directory;
 
@@ -140,38 +140,34 @@ class SlowNodesTest {
         (_, _, _) -> {
           proxies.forEach(
               proxy -> proxy.delayResponses(Duration.ofSeconds(12), Duration.ofSeconds(12)));
-          LATE_RESPONSE.orThrow();
+          throw LATE_RESPONSE.exception();
         };
 
-    assertThat(callPeer(unresponsive))
-        .isInstanceOfSatisfying(
-            ServiceResult.Rejected.class,
-            rejected ->
-                assertThat(rejected.error().detail())
-                    .contains("did not respond", "no response from"));
+    assertThat(callPeer(unresponsive).detail()).contains("did not respond", "no response from");
   }
 
   @Test
   void callWaitsForSlowButReachablePeer() throws Exception {
     bootstrap();
     BrokerControl slow =
-        (_, _, _) ->
-            new CompletableFuture<ServiceResult<Done>>()
-                .completeOnTimeout(LATE_RESPONSE, 5, TimeUnit.SECONDS)
-                .join()
-                .orThrow();
+        (_, _, _) -> {
+          throw new CompletableFuture<ServiceError>()
+              .completeOnTimeout(LATE_RESPONSE, 5, TimeUnit.SECONDS)
+              .join()
+              .exception();
+        };
 
     assertThat(callPeer(slow)).isEqualTo(LATE_RESPONSE);
   }
 
   /**
    * Sends a broker control request to a peer that serves it with the given handler, and returns the
-   * result.
+   * error.
    */
-  private ServiceResult<Done> callPeer(BrokerControl control) {
+  private ServiceError callPeer(BrokerControl control) {
     Nodes peer = nodes.getLast();
     peer.remoteBrokers().registerHandlers(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
-    return ServiceResult.ofVoid(
+    return errorOf(
         () ->
             nodes
                 .getFirst()

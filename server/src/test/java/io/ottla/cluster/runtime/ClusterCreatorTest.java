@@ -3,8 +3,6 @@ package io.ottla.cluster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
@@ -37,12 +35,10 @@ class ClusterCreatorTest {
                 creator.register(main, nodes, OptionalInt.empty(), Optional.empty());
 
                 assertThat(
-                        CompletableFuture.supplyAsync(
-                            () ->
-                                ServiceResult.ofVoid(() -> creator.ensureCluster(Optional.empty())),
+                        CompletableFuture.runAsync(
+                            () -> creator.ensureCluster(Optional.empty()),
                             Thread::startVirtualThread))
-                    .succeedsWithin(HangTimeout.DURATION)
-                    .isEqualTo(ServiceResult.ok(Done.DONE));
+                    .succeedsWithin(HangTimeout.DURATION);
               });
     }
   }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
@@ -44,10 +43,7 @@ class ClusterDeletionTest {
             }
           });
 
-      assertThatThrownBy(
-              () ->
-                  ServiceResult.ofVoid(
-                      () -> new Clusters(deployment.deployment()).delete("c1", false)))
+      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
           .isInstanceOf(UncheckedIOException.class);
 
       events.publish(deployment, 5);
@@ -72,7 +68,7 @@ class ClusterDeletionTest {
           });
       var clusters = new Clusters(deployment.deployment());
 
-      assertThatThrownBy(() -> ServiceResult.ofVoid(() -> clusters.delete("c1", false)))
+      assertThatThrownBy(() -> clusters.delete("c1", false))
           .isInstanceOf(UncheckedIOException.class);
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(
@@ -103,10 +99,7 @@ class ClusterDeletionTest {
               throw new IOException("No space left on device");
             }
           });
-      assertThatThrownBy(
-              () ->
-                  ServiceResult.ofVoid(
-                      () -> new Clusters(deployment.deployment()).delete("c1", false)))
+      assertThatThrownBy(() -> new Clusters(deployment.deployment()).delete("c1", false))
           .isInstanceOf(UncheckedIOException.class);
     }
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import java.io.IOException;
@@ -37,9 +36,7 @@ class ClusterShutdownTest {
               awaitQuietly(resumeStartup);
             }
           });
-      var startup =
-          CompletableFuture.supplyAsync(
-              () -> ServiceResult.of(() -> clusters.startBroker("c1", 2)));
+      var startup = CompletableFuture.supplyAsync(() -> clusters.startBroker("c1", 2));
       awaitQuietly(startupBlocked);
 
       Thread closer = Thread.ofPlatform().start(cluster::close);

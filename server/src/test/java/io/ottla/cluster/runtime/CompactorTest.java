@@ -7,11 +7,9 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.maintenance.Compactor;
 import io.ottla.platform.disk.SystemDisk;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
-import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.fetch.FetchEvents;
@@ -172,14 +170,14 @@ class CompactorTest {
       compactor(deployment).sweep();
       assertThat(topicSizeBytes(deployment)).isEqualTo(bytesBefore);
 
-      value(alter(deployment, CleanupPolicy.COMPACT));
+      alter(deployment, CleanupPolicy.COMPACT);
 
       TestDeployment.repeatUntil(
           compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
       awaitEqualFiles(deployment);
       assertThat(readTable(deployment)).isEqualTo(expectedTable);
-      value(alter(deployment, CleanupPolicy.COMPACT_AND_DELETE));
-      value(alter(deployment, CleanupPolicy.DELETE));
+      alter(deployment, CleanupPolicy.COMPACT_AND_DELETE);
+      alter(deployment, CleanupPolicy.DELETE);
       publish(deployment, 150);
       long uncompacted = topicSizeBytes(deployment);
       compactor(deployment).sweep();
@@ -201,7 +199,7 @@ class CompactorTest {
               new BatchReader(new FilteredScans(FilteredScans.DEFAULT_TIME_LIMIT)));
       List<Long> originalOffsets = fetchOffsets(fetcher, 0, 1_000);
       long bytesBefore = topicSizeBytes(deployment);
-      value(alter(deployment, CleanupPolicy.COMPACT));
+      alter(deployment, CleanupPolicy.COMPACT);
 
       TestDeployment.repeatUntil(
           compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
@@ -215,7 +213,7 @@ class CompactorTest {
           .isEqualTo(fetchOffsets(newFetcher, 0, 1_000));
 
       // The same must hold for a replica that is reopened after compaction was disabled.
-      value(alter(deployment, CleanupPolicy.DELETE));
+      alter(deployment, CleanupPolicy.DELETE);
       new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CLEAN);
       new Clusters(deployment.deployment()).startBroker("c1", 1);
       deployment.awaitReady();
@@ -303,17 +301,14 @@ class CompactorTest {
                         .withCleanupPolicy(policy)));
   }
 
-  private static ServiceResult<TopicDescription> alter(
-      TestDeployment deployment, CleanupPolicy policy) {
-    return ServiceResult.of(
-        () ->
-            new Topics(deployment.deployment())
-                .alter(
-                    new TopicRequest(
-                        Optional.empty(),
-                        "t",
-                        OptionalInt.empty(),
-                        config -> config.withCleanupPolicy(policy))));
+  private static void alter(TestDeployment deployment, CleanupPolicy policy) {
+    new Topics(deployment.deployment())
+        .alter(
+            new TopicRequest(
+                Optional.empty(),
+                "t",
+                OptionalInt.empty(),
+                config -> config.withCleanupPolicy(policy)));
   }
 
   private static Cluster cluster(TestDeployment deployment) {

@@ -18,7 +18,6 @@ import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.produce.ProduceEvents;
@@ -154,12 +153,11 @@ class ContinuousBackupTest {
       store.inject(Fault.STALL);
       var stalled =
           CompletableFuture.supplyAsync(
-              () -> ServiceResult.of(() -> cluster.backup().backUpNow(false)),
-              Thread::startVirtualThread);
+              () -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
       await().until(() -> store.stalledCount() > 0);
       publishLarge(server, cluster, 8);
       store.heal();
-      value(stalled.join());
+      stalled.join();
       RestorePoint continued = cluster.backup().backUpNow(false);
       assertThat(continued.groups().get(1).snapshot()).isEqualTo(first.groups().get(1).snapshot());
       assertRestorable(objects, cluster, continued);
@@ -203,7 +201,7 @@ class ContinuousBackupTest {
 
       ClusterArchive archive = ClusterArchive.of(objects, cluster.identity());
       await().until(() -> !archive.newest().orElseThrow().isLive());
-      assertThat(ServiceResult.errorOf(() -> BackupNames.checkUnused(objects, "c"))).isEmpty();
+      BackupNames.checkUnused(objects, "c");
     }
   }
 
@@ -234,14 +232,13 @@ class ContinuousBackupTest {
       store.inject(Fault.STALL);
       var stalled =
           CompletableFuture.supplyAsync(
-              () -> ServiceResult.of(() -> cluster.backup().backUpNow(false)),
-              Thread::startVirtualThread);
+              () -> cluster.backup().backUpNow(false), Thread::startVirtualThread);
       await().until(() -> store.stalledCount() > 0);
 
       events.publish(server, 3);
 
       store.heal();
-      value(stalled.join());
+      stalled.join();
       assertRestorable(objects, cluster, cluster.backup().backUpNow(false));
     }
   }

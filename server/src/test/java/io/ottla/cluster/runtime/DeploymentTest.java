@@ -1,7 +1,6 @@
 package io.ottla.cluster.runtime;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
-import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,7 +9,6 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeTopics;
@@ -269,18 +267,11 @@ class DeploymentTest {
     Deployment first = Deployment.open(TestDeployment.config(data), Optional::empty);
     ClusterIdentity identity =
         first.creator().preview(Optional.empty()).orElseThrow().identity().orElseThrow();
-    value(
-        first.underProvisioningLock(
-            () ->
-                ServiceResult.of(
-                    () ->
-                        first
-                            .creator()
-                            .register(
-                                identity,
-                                List.of(1, 1, 1),
-                                OptionalInt.empty(),
-                                Optional.empty()))));
+    first.underProvisioningLock(
+        () ->
+            first
+                .creator()
+                .register(identity, List.of(1, 1, 1), OptionalInt.empty(), Optional.empty()));
     assertThat(new Readiness(first).reasonsNotReady())
         .as("a creation does not make the server unready")
         .isEmpty();

@@ -17,6 +17,7 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescriptions;
@@ -252,11 +253,8 @@ class FullDiskTest {
           .ignoreExceptionsInstanceOf(NoSuchElementException.class)
           .untilAsserted(() -> assertThat(readAll(deployment)).containsAllEntriesOf(acked));
       await()
-          .until(
-              () ->
-                  ServiceResult.ofVoid(
-                          () -> new Topics(deployment.deployment()).delete(Optional.empty(), "old"))
-                      instanceof ServiceResult.Ok);
+          .ignoreException(ServiceException.class)
+          .untilAsserted(() -> new Topics(deployment.deployment()).delete(Optional.empty(), "old"));
 
       Files.delete(filler);
       awaitAllRunning(deployment);

@@ -1,7 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
-import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -13,7 +13,6 @@ import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.journal.AckWatermarks;
@@ -190,19 +189,17 @@ class GroupRecoveryTest {
     }
   }
 
-  private static ServiceResult<List<String>> recover(
+  private static List<String> recover(
       Disk disk, Path data, int group, int sourceBroker, boolean execute) throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return ServiceResult.of(
-          () -> recovery.recoverGroup("c1", group, OptionalInt.of(sourceBroker), execute));
+      return recovery.recoverGroup("c1", group, OptionalInt.of(sourceBroker), execute);
     }
   }
 
-  private static ServiceResult<List<String>> recoverAll(
-      Disk disk, Path data, int sourceBroker, boolean execute) throws IOException {
+  private static List<String> recoverAll(Disk disk, Path data, int sourceBroker, boolean execute)
+      throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return ServiceResult.of(
-          () -> recovery.recoverAllGroups("c1", OptionalInt.of(sourceBroker), execute));
+      return recovery.recoverAllGroups("c1", OptionalInt.of(sourceBroker), execute);
     }
   }
 
@@ -299,7 +296,7 @@ class GroupRecoveryTest {
     assertNotReady(data, "group");
 
     Map<String, String> before = fingerprints(data);
-    List<String> plan = value(recover(disk, data, GROUP, 1, false));
+    List<String> plan = recover(disk, data, GROUP, 1, false);
     assertThat(fingerprints(data)).isEqualTo(before);
     int maxLost = parseMaxLost(plan);
     assertThat(maxLost).isPositive();
@@ -307,10 +304,10 @@ class GroupRecoveryTest {
         .anyMatch(
             line -> line.contains("Only these partitions may lose events") && line.contains("t-"))
         .anyMatch(line -> line.contains("broker 2: ") && line.contains("its journal is missing"));
-    assertThat(error(recover(disk, data, GROUP, 2, false)).detail())
+    assertThat(errorOf(() -> recover(disk, data, GROUP, 2, false)).detail())
         .contains("broker 2 has no data");
 
-    value(recover(disk, data, GROUP, 1, true));
+    recover(disk, data, GROUP, 1, true);
 
     assertThat(disk.list(data.resolve("c1")))
         .filteredOn(path -> path.getFileName().toString().startsWith("broker-1.quarantined-0001-"))
@@ -329,8 +326,8 @@ class GroupRecoveryTest {
     Files.write(journal, bytes);
     assertNotReady(data, "group");
 
-    int maxLost = parseMaxLost(value(recover(disk, data, GROUP, 1, false)));
-    value(recover(disk, data, GROUP, 1, true));
+    int maxLost = parseMaxLost(recover(disk, data, GROUP, 1, false));
+    recover(disk, data, GROUP, 1, true);
 
     assertRecovered(data, 1, maxLost);
   }
@@ -342,7 +339,7 @@ class GroupRecoveryTest {
     disk.deleteTree(brokerDirectory(data, 3));
 
     for (int group = 0; group <= 3; group++) {
-      assertThat(value(recover(disk, data, group, 1, true)))
+      assertThat(recover(disk, data, group, 1, true))
           .anyMatch(line -> line.startsWith("DATA LOSS: unknown"));
     }
 
@@ -356,7 +353,7 @@ class GroupRecoveryTest {
     disk.deleteTree(brokerDirectory(data, 1));
     disk.deleteTree(brokerDirectory(data, 2));
 
-    List<String> plan = value(recoverFromNewest(data, false));
+    List<String> plan = recoverFromNewest(data, false);
 
     assertThat(plan).noneMatch(line -> line.startsWith("No later entry"));
     assertThat(plan).filteredOn(line -> line.startsWith("DATA LOSS: unknown")).hasSize(4);
@@ -374,7 +371,7 @@ class GroupRecoveryTest {
       disk.deleteTree(raftDirectory(data, 2, group)); // Its final checkpoints have all events.
     }
 
-    value(recoverFromNewest(data, true));
+    recoverFromNewest(data, true);
 
     assertRecovered(data, 3, 0);
   }
@@ -410,10 +407,9 @@ class GroupRecoveryTest {
     }
   }
 
-  private ServiceResult<List<String>> recoverFromNewest(Path data, boolean execute)
-      throws IOException {
+  private List<String> recoverFromNewest(Path data, boolean execute) throws IOException {
     try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return ServiceResult.of(() -> recovery.recoverAllGroups("c1", OptionalInt.empty(), execute));
+      return recovery.recoverAllGroups("c1", OptionalInt.empty(), execute);
     }
   }
 
@@ -424,16 +420,16 @@ class GroupRecoveryTest {
     disk.deleteTree(brokerDirectory(data, 3));
     Map<String, String> before = fingerprints(data);
 
-    List<String> plan = value(recoverAll(disk, data, 1, false));
+    List<String> plan = recoverAll(disk, data, 1, false);
     assertThat(fingerprints(data)).isEqualTo(before);
     for (int group = 0; group <= 3; group++) {
       assertThat(plan).contains("group " + group + " of cluster c1");
     }
     assertThat(plan.getLast()).contains("with --execute");
 
-    value(recoverAll(disk, data, 1, true));
+    recoverAll(disk, data, 1, true);
 
-    assertThat(value(recoverAll(disk, data, 1, false)))
+    assertThat(recoverAll(disk, data, 1, false))
         .filteredOn(line -> line.contains(": no recovery needed"))
         .hasSize(4);
     assertRecovered(data, 3, 0);
@@ -449,7 +445,7 @@ class GroupRecoveryTest {
     deleteReplica(data, 1, 3);
     Map<String, String> untouched = fingerprints(raftDirectory(data, 1, 2));
 
-    ServiceError error = error(recoverAll(disk, data, 1, true));
+    ServiceError error = errorOf(() -> recoverAll(disk, data, 1, true));
 
     assertThat(error.detail())
         .startsWith("not all groups")
@@ -472,7 +468,7 @@ class GroupRecoveryTest {
     Path reference = temp.resolve("reference");
     AckedEvents.copyTree(data, reference);
     var counting = new FailingDisk(Integer.MAX_VALUE);
-    value(recoverAll(counting.disk, reference, 1, true));
+    recoverAll(counting.disk, reference, 1, true);
     int steps = counting.steps.get();
 
     for (int step : List.of(steps / 8, steps / 2, steps - 5)) {
@@ -482,11 +478,11 @@ class GroupRecoveryTest {
       assertThatThrownBy(() -> recoverAll(failing.disk, interrupted, 1, true))
           .hasMessageContaining("power failure");
       if (Files.exists(interrupted.resolve("c1/recovery.json"))) {
-        assertThat(error(recoverAll(disk, interrupted, 2, true)).detail())
+        assertThat(errorOf(() -> recoverAll(disk, interrupted, 2, true)).detail())
             .contains("was started but not finished");
       }
 
-      value(recoverAll(disk, interrupted, 1, true));
+      recoverAll(disk, interrupted, 1, true);
 
       assertThat(normalizedState(interrupted))
           .as("step %d", step)
@@ -504,7 +500,8 @@ class GroupRecoveryTest {
     Path data = createCrashedCluster(3);
     disk.deleteTree(raftDirectory(data, 2));
 
-    assertThat(error(recover(disk, data, GROUP, 1, true)).detail()).contains("without data loss");
+    assertThat(errorOf(() -> recover(disk, data, GROUP, 1, true)).detail())
+        .contains("without data loss");
 
     assertRecovered(data, 3, 0);
   }
@@ -516,7 +513,7 @@ class GroupRecoveryTest {
     Path reference = temp.resolve("reference");
     AckedEvents.copyTree(data, reference);
     var counting = new FailingDisk(Integer.MAX_VALUE);
-    value(recover(counting.disk, reference, GROUP, 1, true));
+    recover(counting.disk, reference, GROUP, 1, true);
     Map<String, String> expected = normalizedState(reference);
     int unfinishedRecoveries = 0;
 
@@ -529,14 +526,14 @@ class GroupRecoveryTest {
       if (Files.exists(interrupted.resolve("c1/recovery.json"))) {
         unfinishedRecoveries++;
         corruptOneRecoveryFile(interrupted.resolve("c1"), unfinishedRecoveries);
-        assertThat(error(recover(disk, interrupted, GROUP, 2, true)).detail())
+        assertThat(errorOf(() -> recover(disk, interrupted, GROUP, 2, true)).detail())
             .contains("was started but not finished");
         if (unfinishedRecoveries == 12) {
           assertNotReady(interrupted, "the recovery of group 1 from broker 1 was started");
         }
       }
       if (!normalizedState(interrupted).equals(expected)) {
-        value(recover(disk, interrupted, GROUP, 1, true));
+        recover(disk, interrupted, GROUP, 1, true);
       }
       assertThat(normalizedState(interrupted)).as("step %d", step).isEqualTo(expected);
       disk.deleteTree(interrupted);
@@ -553,7 +550,7 @@ class GroupRecoveryTest {
     var counting = new FailingDisk(Integer.MAX_VALUE);
     Path reference = temp.resolve("reference");
     AckedEvents.copyTree(data, reference);
-    value(recover(counting.disk, reference, GROUP, 1, true));
+    recover(counting.disk, reference, GROUP, 1, true);
     var failing = new FailingDisk(counting.steps.get() - 14);
     assertThatThrownBy(() -> recover(failing.disk, data, GROUP, 1, true))
         .hasMessageContaining("power failure");

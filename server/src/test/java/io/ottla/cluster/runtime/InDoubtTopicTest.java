@@ -1,12 +1,14 @@
 package io.ottla.cluster.runtime;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.testkit.HangTimeout;
@@ -45,25 +47,22 @@ class InDoubtTopicTest {
             }
           });
 
-      ServiceResult<TopicDescription> first;
       try {
-        first =
-            ServiceResult.of(() -> withShortTimeout.create(TestDeployment.topicRequest("t", 2)));
+        assertThatThrownBy(() -> withShortTimeout.create(TestDeployment.topicRequest("t", 2)))
+            .isInstanceOf(ServiceException.class);
       } finally {
         firstReturned.complete(null);
       }
       await().until(() -> cluster.view().topic("t").isPresent());
-      ServiceResult<TopicDescription> differentRequest =
-          ServiceResult.of(() -> withLongTimeout.create(TestDeployment.topicRequest("t", 3)));
-      ServiceResult<TopicDescription> retry =
-          ServiceResult.of(() -> withLongTimeout.create(TestDeployment.topicRequest("t", 2)));
-      ServiceResult<TopicDescription> secondRetry =
-          ServiceResult.of(() -> withLongTimeout.create(TestDeployment.topicRequest("t", 2)));
+      ServiceError differentRequest =
+          errorOf(() -> withLongTimeout.create(TestDeployment.topicRequest("t", 3)));
+      withLongTimeout.create(TestDeployment.topicRequest("t", 2));
+      ServiceError secondRetry =
+          errorOf(() -> withLongTimeout.create(TestDeployment.topicRequest("t", 2)));
 
-      assertThat(first).isInstanceOf(ServiceResult.Rejected.class);
-      assertThat(codeOf(differentRequest)).isEqualTo(ErrorCode.TOPIC_EXISTS);
-      assertThat(retry).isInstanceOf(ServiceResult.Ok.class);
-      assertThat(codeOf(secondRetry)).isEqualTo(ErrorCode.TOPIC_EXISTS);
+      assertThat(differentRequest.code()).isEqualTo(ErrorCode.TOPIC_EXISTS);
+
+      assertThat(secondRetry.code()).isEqualTo(ErrorCode.TOPIC_EXISTS);
     }
   }
 
@@ -73,15 +72,10 @@ class InDoubtTopicTest {
       for (String name : new String[] {"c1", "c2"}) {
         fixture.createCluster(name, 1);
         var request = TestDeployment.topicRequest("t", 1);
-        ServiceResult.of(
-            () ->
-                new Topics(fixture.deployment())
-                    .create(
-                        new TopicRequest(
-                            Optional.of(name),
-                            request.name(),
-                            request.partitions(),
-                            config -> config)));
+        new Topics(fixture.deployment())
+            .create(
+                new TopicRequest(
+                    Optional.of(name), request.name(), request.partitions(), config -> config));
       }
     }
 
@@ -98,9 +92,5 @@ class InDoubtTopicTest {
                 return result instanceof ServiceResult.Ok;
               });
     }
-  }
-
-  private static ErrorCode codeOf(ServiceResult<?> result) {
-    return result instanceof ServiceResult.Rejected<?>(ServiceError error) ? error.code() : null;
   }
 }

@@ -2,9 +2,9 @@ package io.ottla.cluster.runtime;
 
 import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.TestEntries;
@@ -147,12 +147,8 @@ class MetadataGroupTest {
   void resubmitsCommandAfterLeaderChange() {
     MetadataGroup metadata = new MetadataGroup(new FailoverGroup(), ClusterView.empty(), _ -> {});
 
-    assertThat(
-            ServiceResult.of(
-                () ->
-                    metadata.submit(
-                        new MetadataCommand.InitializeCluster(IDENTITY), HangTimeout.DURATION)))
-        .isInstanceOf(ServiceResult.Ok.class);
+    var command = new MetadataCommand.InitializeCluster(IDENTITY);
+    assertThatCode(() -> metadata.submit(command, HangTimeout.DURATION)).doesNotThrowAnyException();
   }
 
   @Test

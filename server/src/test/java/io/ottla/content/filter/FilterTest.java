@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.Rejections;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.record.Header;
@@ -43,16 +44,11 @@ class FilterTest {
   }
 
   static Filter compile(String text) {
-    ServiceResult<Filter> result = ServiceResult.of(() -> Filter.compileForGrant(text));
-    return result.toOptional().orElseThrow(() -> new AssertionError(text + ": " + result));
+    return Filter.compileForGrant(text);
   }
 
   private static ServiceError errorOf(String text) {
-    if (ServiceResult.of(() -> Filter.compile(text))
-        instanceof ServiceResult.Rejected<Filter>(ServiceError error)) {
-      return error;
-    }
-    throw new AssertionError("accepted: " + text);
+    return Rejections.errorOf(() -> Filter.compile(text));
   }
 
   @ParameterizedTest

@@ -1,9 +1,11 @@
 package io.ottla.cluster.directory.layout;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,9 +23,8 @@ class LogDirectoriesTest {
   @ParameterizedTest
   @ValueSource(strings = {"node.json", "node.copy", "node.json.tmp", "a/recovery.json"})
   void rejectsReservedName(String path) {
-    assertThat(
-            ServiceResult.errorOf(() -> new LogDirectories(List.of(dataDirectory)).validate(path)))
-        .isPresent();
+    assertThrows(
+        ServiceException.class, () -> new LogDirectories(List.of(dataDirectory)).validate(path));
   }
 
   @ParameterizedTest
@@ -55,10 +56,8 @@ class LogDirectoriesTest {
   void rejectsPathThatCouldEscapeDataDirectory(String unsafePath) {
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(ServiceResult.errorOf(() -> directories.validate(unsafePath)))
-        .hasValueSatisfying(
-            error ->
-                assertThat(error.attributes()).contains(new ErrorDetail.Field("log_directory")));
+    assertThat(errorOf(() -> directories.validate(unsafePath)).attributes())
+        .contains(new ErrorDetail.Field("log_directory"));
   }
 
   @ParameterizedTest
@@ -66,7 +65,7 @@ class LogDirectoriesTest {
   void acceptsRelativePathOfUpToFourSegments(String validPath) {
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(ServiceResult.errorOf(() -> directories.validate(validPath))).isEmpty();
+    directories.validate(validPath);
   }
 
   @Test
@@ -76,10 +75,10 @@ class LogDirectoriesTest {
     Files.createSymbolicLink(dataDirectory.resolve("real/inner"), elsewhere);
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(ServiceResult.errorOf(() -> directories.validate("link"))).isPresent();
-    assertThat(ServiceResult.errorOf(() -> directories.validate("link/x"))).isPresent();
-    assertThat(ServiceResult.errorOf(() -> directories.validate("real/inner/x"))).isPresent();
-    assertThat(ServiceResult.errorOf(() -> directories.validate("real/other"))).isEmpty();
+    assertThrows(ServiceException.class, () -> directories.validate("link"));
+    assertThrows(ServiceException.class, () -> directories.validate("link/x"));
+    assertThrows(ServiceException.class, () -> directories.validate("real/inner/x"));
+    directories.validate("real/other");
   }
 
   @Test
@@ -88,7 +87,7 @@ class LogDirectoriesTest {
     Files.createSymbolicLink(second.resolve("c1"), elsewhere);
     var directories = new LogDirectories(List.of(dataDirectory, second));
 
-    assertThat(ServiceResult.errorOf(() -> directories.validate("c1"))).isPresent();
+    assertThrows(ServiceException.class, () -> directories.validate("c1"));
   }
 
   @Test
@@ -104,12 +103,15 @@ class LogDirectoriesTest {
       for (int length = random.nextInt(12); length >= 0; length--) {
         name.append(alphabet.charAt(random.nextInt(alphabet.length())));
       }
-      if (ServiceResult.errorOf(() -> directories.validate(name.toString())).isEmpty()) {
-        accepted++;
-        Path path = directories.clusterDirectories(name.toString()).getFirst();
-        assertThat(path.normalize()).as("seed %d", seed).startsWithRaw(dataDirectory);
-        assertThat(path.normalize()).as("seed %d", seed).isEqualTo(path);
+      try {
+        directories.validate(name.toString());
+      } catch (ServiceException e) {
+        continue;
       }
+      accepted++;
+      Path path = directories.clusterDirectories(name.toString()).getFirst();
+      assertThat(path.normalize()).as("seed %d", seed).startsWithRaw(dataDirectory);
+      assertThat(path.normalize()).as("seed %d", seed).isEqualTo(path);
     }
 
     assertThat(accepted).as("seed %d", seed).isPositive();
