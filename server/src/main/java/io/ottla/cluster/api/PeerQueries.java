@@ -46,7 +46,11 @@ public interface PeerQueries {
   /** A request that is sent for its side effect and returns no data. */
   interface NodeCommand extends NodeQuery<EmptyResponse> {}
 
-  /** Registers the handler for incoming queries of the given type. */
+  /**
+   * Registers the handler for incoming queries of the given type. If it throws a {@link
+   * ServiceException}, the {@link #call} fails with that detail. A code that the caller needs must
+   * be part of the response.
+   */
   <R extends Record, Q extends Record & NodeQuery<R>> void registerHandler(
       Class<Q> type, RpcHandler<Q, R> handler);
 

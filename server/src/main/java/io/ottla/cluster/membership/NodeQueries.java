@@ -4,6 +4,7 @@ import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.rpc.RpcDispatcher.RpcHandler;
 import java.io.IOException;
 import java.time.Duration;
@@ -33,7 +34,15 @@ final class NodeQueries implements PeerQueries {
   @Override
   public <R extends Record, Q extends Record & NodeQuery<R>> void registerHandler(
       Class<Q> type, RpcHandler<Q, R> handler) {
-    rpc.register(type, handler);
+    rpc.register(
+        type,
+        query -> {
+          try {
+            return handler.handle(query);
+          } catch (ServiceException e) {
+            throw new IOException(e.error().detail(), e);
+          }
+        });
   }
 
   @Override
