@@ -2,7 +2,8 @@ package io.ottla.server;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeCommand;
-import io.ottla.security.token.TokenChangeRejectedException;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenReplicator;
 import io.ottla.security.token.TokenSet;
@@ -120,10 +121,10 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
    * crashes before writing its file, it picks up the change after restarting.
    */
   @Override
-  public boolean replace(TokenSet expected, TokenSet updated)
-      throws IOException, TokenChangeRejectedException {
+  public boolean replace(TokenSet expected, TokenSet updated) throws IOException {
     if (updated.text().length() > MAX_CHARS) {
-      throw new TokenChangeRejectedException(
+      throw new ServiceException(
+          ErrorCode.TOKEN_EXISTS,
           "the token file would be too large to replicate: revoke some tokens first");
     }
     try {

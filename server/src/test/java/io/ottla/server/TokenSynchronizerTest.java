@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.TestTokenRegistries;
 import io.ottla.security.token.Token;
-import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.TokenRegistry;
 import io.ottla.security.token.TokenReplicator.NotCommittedException;
@@ -353,8 +353,7 @@ class TokenSynchronizerTest {
     node.failWritesTo("none");
     node.tokens.revoke("leaked");
     assertThat(committed).doesNotContain("leaked");
-    assertThatThrownBy(() -> node.tokens.revoke("leaked"))
-        .isInstanceOf(TokenChangeRejectedException.class);
+    assertThatThrownBy(() -> node.tokens.revoke("leaked")).isInstanceOf(ServiceException.class);
   }
 
   /** After a restart, a node sees old versions of the file until it has caught up. */
@@ -385,7 +384,7 @@ class TokenSynchronizerTest {
             () ->
                 receivingNode.sharedTokens.replace(
                     original, receivingNode.tokens.file().parse(tooLong)))
-        .isInstanceOf(TokenChangeRejectedException.class)
+        .isInstanceOf(ServiceException.class)
         .hasMessageContaining("revoke some tokens first");
     assertThat(receivingNode.tokens.file().read().text())
         .isEqualTo(original.text())

@@ -5,13 +5,13 @@ import io.ottla.client.admin.NewToken;
 import io.ottla.client.admin.TokenDescription;
 import io.ottla.client.admin.TokenLimits;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Grant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Secret;
 import io.ottla.security.token.Token;
-import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.security.token.Tokens.CreatedToken;
@@ -52,7 +52,7 @@ final class FileTokenAdmin implements TokenAdmin {
       return describe(created.token(), created.secret());
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(String.valueOf(e.getMessage()));
-    } catch (TokenChangeRejectedException e) {
+    } catch (ServiceException e) {
       throw CommandFailure.failed(String.valueOf(e.getMessage()));
     }
   }
@@ -97,7 +97,7 @@ final class FileTokenAdmin implements TokenAdmin {
   public void revoke(String name) throws IOException {
     try {
       tokens.revoke(name);
-    } catch (TokenChangeRejectedException e) {
+    } catch (ServiceException e) {
       throw CommandFailure.notFound(String.valueOf(e.getMessage()));
     }
   }

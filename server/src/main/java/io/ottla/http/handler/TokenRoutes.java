@@ -19,7 +19,6 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
 import io.ottla.security.token.Secret;
 import io.ottla.security.token.Token;
-import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenReplicator.NotCommittedException;
 import io.ottla.security.token.Tokens;
 import io.ottla.security.token.Tokens.CreatedToken;
@@ -95,8 +94,7 @@ public final class TokenRoutes {
       return Reply.json(201, TokenJson.of(created.token(), Optional.of(created.secret())));
     } catch (IllegalArgumentException e) {
       throw fields.invalid("name", "is invalid: " + e.getMessage());
-    } catch (TokenChangeRejectedException e) {
-      throw new ServiceException(ErrorCode.TOKEN_EXISTS, e.getMessage());
+
     } catch (NotCommittedException e) {
       throw notCommitted(
           e, "if the token is listed, revoke it, because its secret cannot be retrieved");
@@ -157,9 +155,7 @@ public final class TokenRoutes {
     request.fields(Set.of());
     try {
       tokens.revoke(request.pathParameter(0));
-      requirePropagated();
-      return Reply.noContent();
-    } catch (TokenChangeRejectedException e) {
+    } catch (ServiceException e) {
       // This may be the retry of an incomplete revocation, to which 404 would signal success.
       requirePropagated();
       throw new ServiceException(ErrorCode.TOKEN_NOT_FOUND, e.getMessage());
@@ -169,6 +165,8 @@ public final class TokenRoutes {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    requirePropagated();
+    return Reply.noContent();
   }
 
   /** Fails if the nodes that lack the current tokens could keep serving with older ones. */

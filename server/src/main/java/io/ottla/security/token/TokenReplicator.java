@@ -1,5 +1,6 @@
 package io.ottla.security.token;
 
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.util.List;
 
@@ -13,13 +14,11 @@ public interface TokenReplicator {
    * Replaces the contents of the token file on all nodes. Blocks until the change is committed.
    *
    * @return false, without changing anything, if the file no longer has the expected contents
-   * @throws TokenChangeRejectedException if the new contents cannot be replicated; nothing has
-   *     changed
+   * @throws ServiceException if the new contents cannot be replicated; nothing has changed
    * @throws NotCommittedException if the change was not committed in time. The local file is
    *     unchanged, but the change may still be committed later
    */
-  boolean replace(TokenSet expected, TokenSet updated)
-      throws IOException, TokenChangeRejectedException;
+  boolean replace(TokenSet expected, TokenSet updated) throws IOException;
 
   /**
    * Blocks for a few seconds at most, until so many nodes have stored the committed tokens that all

@@ -1,5 +1,7 @@
 package io.ottla.security.token;
 
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authentication.RateLimits;
@@ -56,8 +58,7 @@ public final class Tokens {
     replicator = newReplicator;
   }
 
-  private void update(TokenFile.TokenChange change)
-      throws IOException, TokenChangeRejectedException {
+  private void update(TokenFile.TokenChange change) throws IOException {
     TokenReplicator currentReplicator = replicator;
     if (currentReplicator == null) {
       file.update(change);
@@ -68,7 +69,7 @@ public final class Tokens {
       TokenSet updated;
       try {
         updated = TokenFile.nextVersion(current, change);
-      } catch (TokenChangeRejectedException e) {
+      } catch (ServiceException e) {
         // The file may be outdated. Committing it unchanged proves that it is not.
         if (currentReplicator.replace(current, current)) {
           throw e;
@@ -101,21 +102,20 @@ public final class Tokens {
    * @param lifetime the time until the token expires; empty if it never does
    */
   public CreatedToken create(String name, Permissions permissions, Optional<Duration> lifetime)
-      throws IOException, TokenChangeRejectedException {
+      throws IOException {
     return create(name, permissions, RateLimits.NONE, lifetime);
   }
 
   /**
    * Creates a token and stores it durably.
    *
-   * @param lifetime the time until the token expires; empty if it never does
-   * @throws TokenChangeRejectedException if an unexpired token has the same name, or there are too
-   *     many tokens
+   * @param lifetime the time until the token expires; empty if it never does @ {@code TOKEN_EXISTS}
+   *     if an unexpired token has the same name, or there are too many tokens
    * @throws IllegalArgumentException if the name is malformed
    */
   public CreatedToken create(
       String name, Permissions permissions, RateLimits limits, Optional<Duration> lifetime)
-      throws IOException, TokenChangeRejectedException {
+      throws IOException {
     var audit =
         AuditedOperation.begin(OperationType.TOKEN_CREATE, name)
             .with("role", permissions.role().map(Permissions.Role::text))
@@ -157,16 +157,17 @@ public final class Tokens {
   /**
    * Returns a copy of the list with the token added. An expired token of the same name is removed.
    */
-  private static List<Token> withToken(List<Token> current, Token token, Instant now)
-      throws TokenChangeRejectedException {
+  private static List<Token> withToken(List<Token> current, Token token, Instant now) {
     List<Token> updated = new ArrayList<>(current);
     updated.removeIf(existing -> existing.name().equals(token.name()) && existing.isExpired(now));
     if (updated.stream().anyMatch(existing -> existing.name().equals(token.name()))) {
-      throw new TokenChangeRejectedException(
+      throw new ServiceException(
+          ErrorCode.TOKEN_EXISTS,
           "token " + token.name() + " already exists: revoke it first, or choose another name");
     }
     if (updated.size() >= MAX_TOKENS) {
-      throw new TokenChangeRejectedException(
+      throw new ServiceException(
+          ErrorCode.TOKEN_EXISTS,
           "the limit of " + MAX_TOKENS + " tokens has been reached: revoke some first");
     }
     updated.add(token);
@@ -176,10 +177,9 @@ public final class Tokens {
   /**
    * Revokes a token, which is looked up first by name and then by id.
    *
-   * @return the revoked token
-   * @throws TokenChangeRejectedException if there is no such token
+   * @return the revoked token @ {@code TOKEN_NOT_FOUND} if there is no such token
    */
-  public Token revoke(String nameOrId) throws IOException, TokenChangeRejectedException {
+  public Token revoke(String nameOrId) throws IOException {
     var audit = AuditedOperation.begin(OperationType.TOKEN_REVOKE, nameOrId);
     List<Token> revoked = new ArrayList<>();
     update(
@@ -191,8 +191,8 @@ public final class Tokens {
                   .or(() -> current.stream().filter(token -> token.id().equals(nameOrId)).findAny())
                   .orElseThrow(
                       () ->
-                          new TokenChangeRejectedException(
-                              "token " + nameOrId + " does not exist"));
+                          new ServiceException(
+                              ErrorCode.TOKEN_NOT_FOUND, "token " + nameOrId + " does not exist"));
           revoked.add(match);
           return current.stream().filter(token -> !token.id().equals(match.id())).toList();
         });

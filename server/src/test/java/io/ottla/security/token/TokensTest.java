@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.audit.AuditLog;
 import io.ottla.security.authentication.Principal;
@@ -287,10 +288,9 @@ class TokensTest {
   void namesMustBeUniqueAndWellFormed() throws Exception {
     create("web");
 
-    assertThatThrownBy(() -> create("web")).isInstanceOf(TokenChangeRejectedException.class);
+    assertThatThrownBy(() -> create("web")).isInstanceOf(ServiceException.class);
     assertThatThrownBy(() -> create("a b")).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> tokens.revoke("other"))
-        .isInstanceOf(TokenChangeRejectedException.class);
+    assertThatThrownBy(() -> tokens.revoke("other")).isInstanceOf(ServiceException.class);
     assertThat(tokens.list()).hasSize(1);
   }
 

@@ -4,7 +4,6 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
-import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import java.io.IOException;
@@ -27,13 +26,9 @@ public record ServerTokens(Path file, String user, String limited) {
   /** Creates the tokens and their file. */
   public static ServerTokens create(Path file) throws IOException {
     Tokens tokens = new Tokens(new TokenFile(new SystemDisk(), file), InstantSource.system());
-    try {
-      Tokens.CreatedToken user = tokens.create("user", Permissions.ALL, Optional.empty());
-      Tokens.CreatedToken limited =
-          tokens.create("limited", Permissions.of(Role.OPERATOR), LOW_LIMITS, Optional.empty());
-      return new ServerTokens(file, user.secret().reveal(), limited.secret().reveal());
-    } catch (TokenChangeRejectedException e) {
-      throw new IOException(e);
-    }
+    Tokens.CreatedToken user = tokens.create("user", Permissions.ALL, Optional.empty());
+    Tokens.CreatedToken limited =
+        tokens.create("limited", Permissions.of(Role.OPERATOR), LOW_LIMITS, Optional.empty());
+    return new ServerTokens(file, user.secret().reveal(), limited.secret().reveal());
   }
 }
