@@ -3,11 +3,10 @@ package io.ottla.service.queue;
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.content.filter.Filter;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.OperationType;
 import io.ottla.state.queue.Backfill;
 import io.ottla.state.queue.FilterHistory.Span;
-import io.ottla.state.queue.QueueResult;
 import io.ottla.state.queue.Resend;
 import io.ottla.storage.record.StoredRecord;
 import java.util.HashMap;
@@ -36,36 +35,38 @@ public final class BackfillEvents {
   /** Backfills as far as one request may search. Safe to repeat. */
   public static Backfilled run(ServedQueue queue) {
     var audit = queue.beginAudit(OperationType.QUEUE_BACKFILL);
-    ServiceResult<Backfilled> result =
-        ServiceResult.of(() -> queue.awaitReady())
-            .then(arg0 -> ServiceResult.of(() -> new BackfillEvents().backfillAll(arg0)));
-    return audit
-        .with("count", result.toOptional().map(Backfilled::count))
-        .call(() -> result.orThrow());
+    return audit.call(
+        () -> {
+          Backfilled result = new BackfillEvents().backfillAll(queue.awaitReady());
+          audit.with("count", result.count());
+          return result;
+        });
   }
 
   private Backfilled backfillAll(ServedQueue queue) {
     for (QueuePartition partition : queue.partitions()) {
-      ServiceResult<Boolean> isComplete =
-          ServiceResult.of(() -> partition.queryOrError(new QueueQuery.PlanBackfill()))
-              .then(plan -> ServiceResult.of(() -> backfill(partition, plan)));
-      if (!isComplete.toOptional().orElse(false)) {
-        // An error would hide the count. If it persists, the next request gets it.
-        if (count > 0) {
+      try {
+        if (!backfill(partition)) {
           return new Backfilled(count, false);
         }
-        isComplete.orThrow();
-        return new Backfilled(0, false);
+      } catch (ServiceException e) {
+        if (count == 0) {
+          throw e;
+        }
+        // An error would hide the count. If it persists, the next request gets it.
+        return new Backfilled(count, false);
       }
     }
     return new Backfilled(count, true);
   }
 
-  private Boolean backfill(QueuePartition partition, Backfill.Plan plan) {
+  /** Returns whether the partition is complete. */
+  private boolean backfill(QueuePartition partition) {
+    Backfill.Plan plan = partition.queryOrError(new QueueQuery.PlanBackfill());
     long fromOffset = plan.history().backfillFrom(plan.filter());
     long endOffset = plan.history().currentFrom();
     if (fromOffset >= endOffset) {
-      return plan.unmatchedJobs() == 0 ? true : add(partition, plan, endOffset, List.of());
+      return plan.unmatchedJobs() == 0 || add(partition, plan, endOffset, List.of());
     }
     LogSearch.Matches matches =
         search.find(
@@ -74,11 +75,10 @@ public final class BackfillEvents {
   }
 
   /** Adds the skipped events below an offset, and returns whether the partition is complete. */
-  private Boolean add(
+  private boolean add(
       QueuePartition partition, Backfill.Plan plan, long endOffset, List<Long> offsets) {
-    QueueResult.ResendResult result =
-        partition.backfill(new Backfill(plan.filter(), endOffset, new Resend(offsets)));
-    count += result.returned();
+    count +=
+        partition.backfill(new Backfill(plan.filter(), endOffset, new Resend(offsets))).returned();
     return endOffset >= plan.history().currentFrom() && plan.unmatchedJobs() <= Resend.MAX_OFFSETS;
   }
 

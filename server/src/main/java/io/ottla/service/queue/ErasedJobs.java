@@ -4,8 +4,7 @@ import io.ottla.cluster.api.JobsOfKeys;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.CancelErased;
@@ -13,7 +12,6 @@ import io.ottla.state.queue.JobCount;
 import io.ottla.state.queue.QueueResult.CancelErasedResult;
 import io.ottla.storage.record.KeyDigests;
 import java.util.List;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -52,93 +50,63 @@ public final class ErasedJobs {
   }
 
   /**
-   * Decides whether the erasure may proceed. It may if it is forced, or removes no job.
+   * Checks that the erasure is forced, or removes no job.
    *
-   * @return {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable error if a
-   *     partition or the bucket is unavailable
+   * @throws ServiceException {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable
+   *     error if a partition or the bucket is unavailable
    */
   public void check(boolean isForced) {
     if (isForced) {
-
       return;
     }
     SortedMap<String, JobCount> byQueue = new TreeMap<>();
-    Done done =
-        ServiceResult.ofVoid(
-                () ->
-                    visitAll(
-                        (partition, _, jobs) ->
-                            ServiceResult.ok(
-                                    byQueue.merge(partition.queue().name(), jobs, JobCount::plus))
-                                .orThrow()))
-            .mapError(
-                error ->
-                    error.withContext("without \"force\", the unfinished jobs must be counted"))
-            .orThrow();
-    if (!byQueue.isEmpty()) {
-      throw QueueLosses.rejectErasure(
-              cluster,
-              topic,
-              byQueue.values().stream().reduce(JobCount.NONE, JobCount::plus),
-              new TreeSet<>(byQueue.keySet()))
+    try {
+      visitAll(
+          (partition, _, jobs) -> byQueue.merge(partition.queue().name(), jobs, JobCount::plus));
+    } catch (ServiceException e) {
+      throw e.error()
+          .withContext("without \"force\", the unfinished jobs must be counted")
           .exception();
     }
-    ServiceResult.ok(done).orThrow();
+    if (!byQueue.isEmpty()) {
+      JobCount total = byQueue.values().stream().reduce(JobCount.NONE, JobCount::plus);
+      throw QueueLosses.rejectErasure(cluster, topic, total, new TreeSet<>(byQueue.keySet()));
+    }
   }
 
   /**
    * Cancels the jobs durably, including those in flight. Safe to repeat.
    *
-   * @return the counts of this instance, or a retriable error after which some jobs may be left
+   * @return the counts of this instance
+   * @throws ServiceException a retriable error, after which some jobs may be left
    */
   public CancelErasedResult cancel() {
     visitAll(
         (partition, offsets, _) ->
-            ServiceResult.of(() -> partition.cancelErased(new CancelErased(offsets)))
-                .map(result -> cancelled = cancelled.plus(result))
-                .orThrow());
+            cancelled = cancelled.plus(partition.cancelErased(new CancelErased(offsets))));
     return cancelled;
   }
 
+  /** Visits the jobs of the queues that still exist. */
   private void visitAll(Visitor visitor) {
     for (int number = 0; number < endOffsets.size(); number++) {
       var id = new PartitionId(topic.id(), number);
       long offset = 0;
       while (offset < endOffsets.get(number) && !cluster.view().queuesOf(topic.name()).isEmpty()) {
         var query = new LeaderQuery.FindJobsOfKeys(id, keys, offset, endOffsets.get(number));
-        switch (ServiceResult.of(
-                () ->
-                    LeaderRetry.call(
-                        cluster, () -> cluster.dataGroup(topic, id.partition()).queryLeader(query)))
-            .then(found -> ServiceResult.of(() -> visit(id, found, visitor)))) {
-          case ServiceResult.Ok<Long>(Long nextOffset) -> offset = nextOffset;
-          case ServiceResult.Rejected<Long>(var error) -> {
-            throw error.exception();
-          }
-        }
-      }
-    }
-  }
-
-  /** Visits the queues that still exist, and returns where the search continues. */
-  private Long visit(PartitionId id, JobsOfKeys found, Visitor visitor) {
-    ServiceResult<?> result = ServiceResult.ok(Done.DONE);
-    for (var jobs : found.bySource().entrySet()) {
-      Optional<QueuePartition> partition =
+        JobsOfKeys found =
+            LeaderRetry.call(
+                cluster, () -> cluster.dataGroup(topic, id.partition()).queryLeader(query));
+        for (var jobs : found.bySource().entrySet()) {
           cluster
               .view()
               .queueOfSource(jobs.getKey())
               .flatMap(queue -> ServedQueue.ofPartition(cluster, queue, id))
-              .map(queue -> queue.partitions().getFirst());
-      if (partition.isPresent()) {
-        result =
-            result.then(
-                _ ->
-                    ServiceResult.ofVoid(
-                        () -> visitor.visit(partition.get(), found.offsets(), jobs.getValue())));
+              .map(queue -> queue.partitions().getFirst())
+              .ifPresent(partition -> visitor.visit(partition, found.offsets(), jobs.getValue()));
+        }
+        offset = found.nextOffset();
       }
     }
-    result.orThrow();
-    return found.nextOffset();
   }
 }

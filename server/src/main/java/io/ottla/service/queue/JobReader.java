@@ -5,7 +5,6 @@ import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.state.queue.JobPage;
@@ -24,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Combines the state of a queue's partition with the records in its log. Its methods block, and
- * throw {@link IOException} if either cannot be read. Confined to one request's thread.
+ * throw {@link ServiceException} if the state cannot be read, and {@link IOException} if the log
+ * cannot. Confined to one request's thread.
  */
 final class JobReader {
   final QueuePartition partition;
@@ -45,12 +45,10 @@ final class JobReader {
   }
 
   /** Fetches the first page of the jobs in {@code [first, end)}, in one state or in all. */
-  JobPage page(Optional<JobState> state, long first, long end) throws IOException {
+  JobPage page(Optional<JobState> state, long first, long end) {
     matcher.beginPage();
     var query = new QueueQuery.ListJobs(state, first, end);
-    return orThrow(
-        ServiceResult.of(
-            () -> LeaderRetry.call(partition.cluster(), () -> partition.queryOrError(query))));
+    return LeaderRetry.call(partition.cluster(), () -> partition.queryOrError(query));
   }
 
   /** Returns the job at an offset, or empty if there is no committed event. */
@@ -63,20 +61,18 @@ final class JobReader {
       return read(page, page.jobs().getFirst(), offset);
     }
     // A deleted record can still be in the cache, or share its batch with remaining ones.
-    long startOffset =
-        orThrow(ServiceResult.of(() -> LeaderRetry.call(partition.cluster(), partition::offsets)))
-            .logStartOffset();
+    long startOffset = LeaderRetry.call(partition.cluster(), partition::offsets).logStartOffset();
     return offset < startOffset ? Optional.empty() : read(page, page.finishedAt(offset), offset);
   }
 
   /** Returns the state of the job at an offset, without reading its event. */
-  JobState stateAt(long offset) throws IOException {
+  JobState stateAt(long offset) {
     JobPage page = page(Optional.empty(), offset, offset + 1);
     return (page.jobs().isEmpty() ? page.finishedAt(offset) : page.jobs().getFirst()).state();
   }
 
   /** Returns those of the offsets that have an unfinished job, without reading any event. */
-  List<Long> unfinishedAmong(NavigableSet<Long> offsets) throws IOException {
+  List<Long> unfinishedAmong(NavigableSet<Long> offsets) {
     List<Long> unfinished = new ArrayList<>();
     for (Long first = offsets.first(); first != null; ) {
       JobPage page = page(Optional.empty(), first, QueueState.NEVER);
@@ -157,16 +153,6 @@ final class JobReader {
   private boolean matchesFilter(StoredRecord record) throws IOException {
     Optional<String> text = partition.queue().settings().filter();
     return text.isEmpty()
-        || matcher.matches(
-            orThrow(ServiceResult.of(() -> Filter.compile(text.get()))),
-            partition.topic().name(),
-            record);
-  }
-
-  private static <T> T orThrow(ServiceResult<T> result) throws JobLookupException {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T>(var error) -> throw new JobLookupException(error);
-    };
+        || matcher.matches(Filter.compile(text.get()), partition.topic().name(), record);
   }
 }

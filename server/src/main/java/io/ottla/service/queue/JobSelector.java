@@ -4,6 +4,7 @@ import io.ottla.content.filter.Filter;
 import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -38,6 +39,15 @@ public sealed interface JobSelector {
 
     NavigableSet<Long> offsetsIn(QueuePartition partition) {
       return offsets.getOrDefault(partition.key(), new TreeSet<>());
+    }
+
+    /** Returns the selected positions in the order of the queue's partitions. */
+    List<Jobs.Position> in(ServedQueue queue) {
+      List<Jobs.Position> positions = new ArrayList<>();
+      for (QueuePartition partition : queue.partitions()) {
+        offsetsIn(partition).forEach(offset -> positions.add(new Jobs.Position(partition, offset)));
+      }
+      return positions;
     }
 
     int size() {

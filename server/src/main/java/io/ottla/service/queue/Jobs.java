@@ -26,7 +26,6 @@ import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
-import io.ottla.state.queue.QueueResult;
 import io.ottla.state.queue.QueueState;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecompressionBusyException;
@@ -67,25 +66,24 @@ public final class Jobs {
    */
   public record Selection(
       List<Job> jobs, List<UnreadableJobs> unreadable, Optional<ServiceError> bucketError) {
-    /** Makes an error for an absent job say which jobs were skipped. */
-    private ServiceError explain(ServiceError error) {
-      if (error.code() != ErrorCode.JOB_NOT_FOUND || unreadable.isEmpty()) {
-        return error;
+    /** Returns the error for an absent job, which says which jobs were skipped. */
+    private ServiceException notFound() {
+      if (unreadable.isEmpty()) {
+        return Jobs.notFound();
       }
       String text = "no readable job has this id, and " + UnreadableJobs.describe(unreadable);
       return bucketError
-          .map(cause -> cause.withContext(text))
-          .orElseGet(() -> ServiceError.of(ErrorCode.JOB_NOT_FOUND, text));
+          .map(cause -> cause.withContext(text).exception())
+          .orElseGet(() -> new ServiceException(ErrorCode.JOB_NOT_FOUND, text));
     }
 
     /** Fails during an outage, because a skipped job with the same id would run unchanged. */
-    private JobChanges toChanges(ServiceResult<List<Position>> changed) {
-      if (changed instanceof ServiceResult.Ok<?> && bucketError.isPresent()) {
+    private JobChanges toChanges(List<Position> changed) {
+      if (bucketError.isPresent()) {
         String text = "the readable jobs were changed, but " + UnreadableJobs.describe(unreadable);
         throw bucketError.get().withContext(text).exception();
       }
-      List<Position> positions = changed.mapError(this::explain).orThrow();
-      return changesOf(positions, jobs.size() - positions.size(), unreadable);
+      return changesOf(changed, jobs.size() - changed.size(), unreadable);
     }
   }
 
@@ -94,6 +92,10 @@ public final class Jobs {
     /** Returns the position of a job. */
     public static Position of(Job job) {
       return new Position(job.event().partition(), job.event().offset());
+    }
+
+    private String describe() {
+      return partition.topic().name() + "-" + partition.key().partition() + "@" + offset;
     }
   }
 
@@ -113,28 +115,17 @@ public final class Jobs {
    * while the bucket is unavailable, it fails with {@code BUCKET_UNAVAILABLE}.
    */
   public Selection find(ServedQueue queue, Named selector, ReadLimits limits) {
-    Selection foundTmp =
-        ServiceResult.of(() -> selectAll(queue, selector, limits))
-            .then(
-                found -> {
-                  // An id may have been used again since its earlier job was cancelled or
-                  // dead-lettered.
-                  boolean isFound =
-                      found.jobs().stream()
-                          .anyMatch(
-                              job -> job.state().isUnfinished() || selector instanceof ByPosition);
-                  return isFound
-                      ? ServiceResult.ok(found)
-                      : ServiceResult.ofVoid(() -> awaitAllStable(queue))
-                          .then(_ -> ServiceResult.of(() -> selectAll(queue, selector, limits)));
-                })
-            .orThrow();
-    if (foundTmp.jobs().isEmpty()) {
-      return ServiceResult.of(() -> Jobs.<Selection>notFound())
-          .mapError(foundTmp::explain)
-          .orThrow();
+    Selection found = selectAll(queue, selector, limits);
+    // An id may have been used again since its earlier job was cancelled or dead-lettered.
+    if (found.jobs().stream()
+        .noneMatch(job -> job.state().isUnfinished() || selector instanceof ByPosition)) {
+      queue.partitions().forEach(Jobs::awaitStable);
+      found = selectAll(queue, selector, limits);
     }
-    return foundTmp;
+    if (found.jobs().isEmpty()) {
+      throw found.notFound();
+    }
+    return found;
   }
 
   private Selection selectAll(ServedQueue queue, Named selector, ReadLimits limits) {
@@ -148,21 +139,11 @@ public final class Jobs {
     List<UnreadableJobs> unreadable = new ArrayList<>();
     Optional<ServiceError> bucketError = Optional.empty();
     for (QueuePartition partition : queue.partitions()) {
-      switch (ServiceResult.of(
-          () ->
-              readAndCollect(
-                  partition,
-                  matcher,
-                  collector,
-                  reader -> select(reader, selector, collector, jobs)))) {
-        case ServiceResult.Rejected<JobReader>(ServiceError error) -> {
-          throw error.exception();
-        }
-        case ServiceResult.Ok<JobReader>(JobReader reader) -> {
-          reader.unreadable().ifPresent(unreadable::add);
-          bucketError = bucketError.or(reader::bucketError);
-        }
-      }
+      JobReader reader =
+          readAndCollect(
+              partition, matcher, collector, each -> select(each, selector, collector, jobs));
+      reader.unreadable().ifPresent(unreadable::add);
+      bucketError = bucketError.or(reader::bucketError);
     }
     return new Selection(jobs, unreadable, bucketError);
   }
@@ -181,17 +162,16 @@ public final class Jobs {
             ? ServiceError.invalid("id", "id selects too many jobs; select them by position")
             : ServiceError.invalid("events", "events selects too many jobs for one request");
     if (offsets.size() > MAX_SELECTED) {
-      throw new JobLookupException(tooMany);
+      throw tooMany.exception();
     }
     for (long offset : offsets) {
       if (reader.matcher.isLimitReached()) {
-        throw new JobLookupException(tooMany);
+        throw tooMany.exception();
       }
       Job job = reader.find(offset).orElse(null);
       if (job != null && (job.state() != JobState.FINISHED || selector instanceof ByPosition)) {
         if (!collect(job, collector, jobs)) {
-          throw new JobLookupException(
-              jobs.isEmpty() ? RecordCollector.memoryExhaustedError() : tooMany);
+          throw (jobs.isEmpty() ? RecordCollector.memoryExhaustedError() : tooMany).exception();
         }
       }
     }
@@ -209,16 +189,8 @@ public final class Jobs {
     return jobs.add(new Job(event, job.state(), job.history()));
   }
 
-  private static void awaitAllStable(ServedQueue queue) {
-    ServiceResult<?> result = ServiceResult.ok(queue);
-    for (QueuePartition partition : queue.partitions()) {
-      result = result.then(_ -> ServiceResult.of(() -> awaitStable(partition)));
-    }
-    result.orThrow();
-  }
-
   /** Waits until the events that the partition has now are below its last stable offset. */
-  private static Long awaitStable(QueuePartition partition) {
+  private static void awaitStable(QueuePartition partition) {
     LogOffsets offsets = LeaderRetry.call(partition.cluster(), partition::offsets);
     if (offsets.lastStableOffset() < offsets.logEndOffset()
         && !becomesStable(partition, offsets.logEndOffset())) {
@@ -228,13 +200,12 @@ public final class Jobs {
           .retrySoon()
           .exception();
     }
-    return offsets.logEndOffset();
   }
 
   private static boolean becomesStable(QueuePartition partition, long endOffset) {
     long deadlineNanos = System.nanoTime() + TRANSACTION_WAIT.toNanos();
     try (Waiter waiter = partition.cluster().waiters().register(List.of(partition.id()))) {
-      while (ServiceResult.of(() -> partition.offsets())
+      while (ServiceResult.of(partition::offsets)
           .toOptional()
           .filter(now -> now.lastStableOffset() >= endOffset)
           .isEmpty()) {
@@ -260,7 +231,7 @@ public final class Jobs {
    *   <li>Rescheduling fails with {@code DELAY_EXCEEDS_RETENTION} before any change. It skips the
    *       jobs that will not be delivered again, unless there are no others.
    *   <li>Both fail with {@code JOB_NOT_FOUND} if all jobs have finished. If one is in flight, the
-   *       others are changed, and the result is {@code JOB_NOT_WAITING}.
+   *       others are changed, and the error is {@code JOB_NOT_WAITING}.
    *   <li>Discarding also removes the job that blocks an ordered queue.
    * </ul>
    *
@@ -271,13 +242,10 @@ public final class Jobs {
       case JobAction.SetDueTime _ when action.equals(JobAction.cancel()) ->
           cancel(queue, selector, limits);
       case JobAction.SetDueTime(long dueMs) -> {
-        Selection foundTmp0 = find(queue, selector, limits);
+        Selection found = find(queue, selector, limits);
         yield action
-            .describe(beginAudit(action.operation(), positionsOf(foundTmp0)))
-            .call(
-                () ->
-                    foundTmp0.toChanges(
-                        ServiceResult.of(() -> checkAndReschedule(foundTmp0.jobs(), dueMs))));
+            .describe(beginAudit(action.operation(), positionsOf(found)))
+            .call(() -> reschedule(found, dueMs));
       }
       case JobAction.Settle settle when selector instanceof ByPosition positions ->
           settle(queue, settle, positions, List.of());
@@ -296,11 +264,9 @@ public final class Jobs {
     Selection found = find(queue, selector, limits);
     List<Job> jobs = found.jobs().stream().filter(job -> wouldChange(action, job)).toList();
     int skipped = found.jobs().size() - jobs.size();
-    var changes =
-        new JobChanges(
-            jobs.size(), List.of(), skipped, List.of(), found.unreadable(), Optional.empty());
     validateDelays(jobs, action);
-    return changes;
+    return new JobChanges(
+        jobs.size(), List.of(), skipped, List.of(), found.unreadable(), Optional.empty());
   }
 
   /** Unlike a matching job, a named one is rescheduled if it is due, and discarded if it blocks. */
@@ -326,27 +292,30 @@ public final class Jobs {
   }
 
   private JobChanges cancel(ServedQueue queue, Named selector, ReadLimits limits) {
-    ServiceResult<Selection> selected = ServiceResult.of(() -> find(queue, selector, limits));
-    if (selector instanceof ByPosition positions
-        && positions.size() == 1
-        && selected instanceof ServiceResult.Rejected<Selection>(ServiceError error)
-        && (error.code() == ErrorCode.BUCKET_UNAVAILABLE
-            || error.code() == ErrorCode.DAMAGED_RECORD)) {
-      QueuePartition partition =
-          queue.filtered(each -> !positions.offsetsIn(each).isEmpty()).partitions().getFirst();
-      var position = new Position(partition, positions.offsetsIn(partition).first());
-      Position job =
-          beginAudit(OperationType.JOB_CANCEL, List.of(position))
-              .call(
-                  () ->
-                      changeOne(position, new ChangeJob(position.offset(), QueueState.NEVER, -1)));
-      return changesOf(List.of(job), 0, List.of());
+    Selection found;
+    try {
+      found = find(queue, selector, limits);
+    } catch (ServiceException e) {
+      boolean isUnreadable =
+          e.code() == ErrorCode.BUCKET_UNAVAILABLE || e.code() == ErrorCode.DAMAGED_RECORD;
+      if (isUnreadable && selector instanceof ByPosition positions && positions.size() == 1) {
+        return cancelUnreadable(positions.in(queue).getFirst());
+      }
+      throw e;
     }
-    Selection found = selected.orThrow();
     return beginAudit(OperationType.JOB_CANCEL, positionsOf(found))
+        .call(() -> setDueTime(found, found.jobs(), QueueState.NEVER));
+  }
+
+  private JobChanges cancelUnreadable(Position job) {
+    return beginAudit(OperationType.JOB_CANCEL, List.of(job))
         .call(
-            () ->
-                found.toChanges(ServiceResult.of(() -> changeAll(found.jobs(), QueueState.NEVER))));
+            () -> {
+              if (!changeOne(job, new ChangeJob(job.offset(), QueueState.NEVER, -1))) {
+                throw notFound();
+              }
+              return changesOf(List.of(job), 0, List.of());
+            });
   }
 
   private static List<Position> positionsOf(Selection selection) {
@@ -357,11 +326,7 @@ public final class Jobs {
     QueuePartition first = jobs.getFirst().partition();
     return AuditedOperation.begin(type, first.queue().name())
         .in(first.cluster().name())
-        .with("jobs", jobs.stream().map(job -> positionOf(job.partition(), job.offset())).toList());
-  }
-
-  private static String positionOf(QueuePartition partition, long offset) {
-    return partition.topic().name() + "-" + partition.key().partition() + "@" + offset;
+        .with("jobs", jobs.stream().map(Position::describe).toList());
   }
 
   /** Redrives or discards dead letters, one partition after another. */
@@ -370,32 +335,28 @@ public final class Jobs {
       JobAction.Settle action,
       ByPosition selected,
       List<UnreadableJobs> unreadable) {
-    var audit = queue.beginAudit(action.operation());
-    List<String> positions = new ArrayList<>();
-    ServiceResult<Long> count = ServiceResult.ok(0L);
-    for (QueuePartition partition : queue.partitions()) {
-      List<Ack> acks = new ArrayList<>();
-      for (long offset : selected.offsetsIn(partition)) {
-        acks.add(new Ack(action.type(), 0, offset, offset + 1));
-        positions.add(positionOf(partition, offset));
+    List<String> positions = selected.in(queue).stream().map(Position::describe).toList();
+    var audit = queue.beginAudit(action.operation()).with("jobs", positions);
+    long settled = 0;
+    try {
+      for (QueuePartition partition : queue.partitions()) {
+        List<Ack> acks =
+            selected.offsetsIn(partition).stream()
+                .map(offset -> new Ack(action.type(), 0, offset, offset + 1))
+                .toList();
+        settled += acks.isEmpty() ? 0 : partition.ack(acks).settledEvents();
       }
-      if (!acks.isEmpty()) {
-        count =
-            count.then(
-                sum ->
-                    ServiceResult.of(() -> partition.ack(acks))
-                        .map(result -> sum + result.settledEvents()));
-      }
+    } catch (ServiceException e) {
+      throw audit.reject(e.error());
     }
-    long settled = count.toOptional().orElse(0L);
-    long skipped = positions.size() - settled;
     boolean isDiscard = action.equals(JobAction.discard());
     if (isDiscard) {
       QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", settled);
     }
-    audit.with("jobs", positions).with("count", count.toOptional()).end(count).orThrow();
+    audit.with("count", settled).succeed();
+    long skipped = positions.size() - settled;
     List<Position> unfinished =
-        isDiscard && skipped > 0 ? findUnfinished(queue, selected) : List.<Position>of();
+        isDiscard && skipped > 0 ? findUnfinished(queue, selected) : List.of();
     return new JobChanges(settled, List.of(), skipped, unfinished, unreadable, Optional.empty());
   }
 
@@ -407,35 +368,30 @@ public final class Jobs {
       if (offsets.isEmpty()) {
         continue;
       }
-      switch (ServiceResult.of(
-          () -> read(partition, matcher, reader -> reader.unfinishedAmong(offsets)))) {
-        case ServiceResult.Rejected<List<Long>>(ServiceError error) -> {
-          throw error.withContext("the dead letters were discarded").exception();
-        }
-        case ServiceResult.Ok<List<Long>>(List<Long> unfinished) ->
-            unfinished.forEach(offset -> jobs.add(new Position(partition, offset)));
+      try {
+        read(partition, matcher, reader -> reader.unfinishedAmong(offsets))
+            .forEach(offset -> jobs.add(new Position(partition, offset)));
+      } catch (ServiceException e) {
+        throw e.error().withContext("the dead letters were discarded").exception();
       }
     }
     return jobs;
   }
 
-  private List<Position> checkAndReschedule(List<Job> selected, long dueMs) {
-    List<Job> tracked = selected.stream().filter(job -> job.state().isTracked()).toList();
+  private JobChanges reschedule(Selection found, long dueMs) {
+    List<Job> tracked = found.jobs().stream().filter(job -> job.state().isTracked()).toList();
     List<Job> jobs = tracked.stream().filter(job -> !job.isExhausted()).toList();
     if (jobs.isEmpty()) {
-      return tracked.isEmpty() ? notFound() : exhausted();
+      throw tracked.isEmpty() ? found.notFound() : exhausted();
     }
     validateDelays(jobs, new JobAction.SetDueTime(dueMs));
-    return changeAll(jobs, dueMs);
+    return setDueTime(found, jobs, dueMs);
   }
 
   private static void validateDelays(List<Job> jobs, JobAction action) {
-    ServiceResult<?> checked = ServiceResult.ok(jobs);
     for (Job job : jobs) {
-      List<Ack> delay = delayOf(job, action).stream().toList();
-      checked = checked.then(_ -> ServiceResult.of(() -> job.event().partition().validate(delay)));
+      job.event().partition().validate(delayOf(job, action).stream().toList());
     }
-    checked.orThrow();
   }
 
   /** Returns the new due time, if any, in the form that {@link QueuePartition#validate} checks. */
@@ -449,50 +405,46 @@ public final class Jobs {
     return Optional.of(new Ack(AckType.POSTPONE, 0, offset, offset + 1, delayMs, ""));
   }
 
-  /** The state of one job does not keep the others from being changed. */
-  private List<Position> changeAll(List<Job> jobs, long dueMs) {
+  /**
+   * Changes some of the found jobs. The state of one does not keep the others from being changed.
+   */
+  private JobChanges setDueTime(Selection found, List<Job> jobs, long dueMs) {
     List<Position> changed = new ArrayList<>();
-    ServiceError failure = null;
+    ServiceException failure = null;
     for (Job job : jobs) {
       var position = Position.of(job);
-      var command =
-          new ChangeJob(position.offset(), dueMs, DueTime.of(job.event().record().headers()));
-      if (!(ServiceResult.of(() -> changeOne(position, command))
-          instanceof ServiceResult.Rejected<Position>(ServiceError error))) {
-        changed.add(position);
-      } else if (error.code() == ErrorCode.JOB_NOT_WAITING) {
-        failure = error;
-      } else if (error.code() != ErrorCode.JOB_NOT_FOUND) {
-        failure = error;
-        break;
+      long publishedDueMs = DueTime.of(job.event().record().headers());
+      try {
+        if (changeOne(position, new ChangeJob(position.offset(), dueMs, publishedDueMs))) {
+          changed.add(position);
+        }
+      } catch (ServiceException e) {
+        failure = e;
+        if (e.code() != ErrorCode.JOB_NOT_WAITING) {
+          break;
+        }
       }
     }
+    if (changed.isEmpty()) {
+      throw failure != null ? failure : found.notFound();
+    }
     if (failure != null) {
-      throw (changed.isEmpty()
-              ? failure
-              : failure.withContext("only some of the selected jobs were changed"))
-          .exception();
+      throw failure.error().withContext("only some of the selected jobs were changed").exception();
     }
-    return changed.isEmpty() ? notFound() : changed;
+    return found.toChanges(changed);
   }
 
-  private Position changeOne(Position job, ChangeJob command) {
+  /** Returns false if the job has finished, or was cancelled before a rescheduling. */
+  private boolean changeOne(Position job, ChangeJob command) {
     QueuePartition partition = job.partition();
-    QueueResult.ChangeJobResult result = partition.changeJob(command);
-    if (result.isChanged()) {
-      return job;
+    if (partition.changeJob(command).isChanged()) {
+      return true;
     }
-    JobState state =
-        read(
-            partition, new JobMatcher(partition.cluster()), reader -> reader.stateAt(job.offset()));
-    return explainUnchanged(job, state, command);
-  }
-
-  private static Position explainUnchanged(Position job, JobState state, ChangeJob command) {
-    return switch (state) {
-      case CANCELLED -> command.isCancellation() ? job : notFound();
-      case FINISHED -> notFound();
-      case DEAD -> exhausted();
+    var matcher = new JobMatcher(partition.cluster());
+    return switch (read(partition, matcher, reader -> reader.stateAt(job.offset()))) {
+      case CANCELLED -> command.isCancellation();
+      case FINISHED -> false;
+      case DEAD -> throw exhausted();
       // A job that is waiting now was in flight when the command was applied.
       case IN_FLIGHT, READY, SCHEDULED, RETRYING, BLOCKED, UNSCANNED ->
           throw new ServiceException(
@@ -501,14 +453,14 @@ public final class Jobs {
     };
   }
 
-  private static <T> T exhausted() {
-    throw new ServiceException(
+  private static ServiceException exhausted() {
+    return new ServiceException(
         ErrorCode.JOB_NOT_WAITING,
         "the job is a dead letter, or has no attempts left; redrive or discard it");
   }
 
-  private static <T> T notFound() {
-    throw new ServiceException(
+  private static ServiceException notFound() {
+    return new ServiceException(
         ErrorCode.JOB_NOT_FOUND,
         "the queue has no such job: it has finished, was cancelled, or never existed");
   }
@@ -531,8 +483,6 @@ public final class Jobs {
   private <T> T readWithPermit(QueuePartition partition, JobMatcher matcher, Read<T> read) {
     try {
       return read.from(new JobReader(partition, matcher, batchCache));
-    } catch (JobLookupException e) {
-      throw e.error.exception();
     } catch (LeaderCallException e) {
       throw e.error().exception();
     } catch (BucketUnavailableException e) {

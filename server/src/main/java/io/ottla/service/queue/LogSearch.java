@@ -9,7 +9,6 @@ import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.metadata.Topic;
@@ -77,16 +76,12 @@ public final class LogSearch {
   /** Searches the offsets {@code [fromOffset, endOffset)} of a partition. Blocks. */
   public Matches find(
       QueuePartition partition, long fromOffset, long endOffset, Condition condition) {
-    ServiceResult<Matches> result =
-        ServiceResult.of(
-            () ->
-                LeaderRetry.call(
-                    partition.cluster(),
-                    () ->
-                        HeldParts.call(
-                            () -> findMatches(partition, fromOffset, endOffset, condition))));
-    result.toOptional().ifPresent(matches -> earlierMatches += matches.offsets().size());
-    return result.orThrow();
+    Matches matches =
+        LeaderRetry.call(
+            partition.cluster(),
+            () -> HeldParts.call(() -> findMatches(partition, fromOffset, endOffset, condition)));
+    earlierMatches += matches.offsets().size();
+    return matches;
   }
 
   private Matches findMatches(

@@ -2,6 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.fetch.reader.ReadLimits;
@@ -12,7 +13,6 @@ import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
-import io.ottla.state.queue.QueueResult;
 import io.ottla.state.queue.QueueResult.ChangeJobResult;
 import io.ottla.state.queue.QueueState;
 import io.ottla.storage.record.DueTime;
@@ -99,7 +99,7 @@ public final class MatchingJobs {
   /**
    * Changes a page of jobs, durably. Jobs whose state does not allow the change are skipped. All
    * dead letters are redriven or discarded in one request if the selector has no other condition,
-   * which therefore returns an error instead of a position.
+   * which therefore fails instead of returning a position.
    *
    * @param isDryRun whether to only count the jobs
    */
@@ -114,30 +114,30 @@ public final class MatchingJobs {
       return change.toResult(forEachPartition(queue, from, change::applyIn));
     }
     var audit = action.describe(queue.beginAudit(action.operation()));
-    ServiceResult<JobChanges> result =
-        ServiceResult.of(() -> forEachPartition(queue, from, change::applyIn))
-            .map(change::toResult);
-    if (action.operation() == OperationType.DEAD_LETTER_DISCARD) {
-      QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", change.count);
-    }
-    return audit
-        .with("jobs", selector.describe())
-        .with("count", change.count)
-        .call(() -> result.orThrow());
+    audit.with("jobs", selector.describe());
+    return audit.call(
+        () -> {
+          try {
+            return change.toResult(forEachPartition(queue, from, change::applyIn));
+          } finally {
+            audit.with("count", change.count);
+            if (action.operation() == OperationType.DEAD_LETTER_DISCARD) {
+              QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", change.count);
+            }
+          }
+        });
   }
 
   private interface PartitionStep {
     /** Returns the offset at which the request ends, or {@link QueueState#NEVER} to go on. */
-    Long run(QueuePartition partition, long firstOffset);
+    long run(QueuePartition partition, long firstOffset);
   }
 
   private static Optional<QueuePosition> forEachPartition(
       ServedQueue queue, QueuePosition from, PartitionStep step) {
     for (QueuePartition partition : from.remainingPartitions(queue)) {
-      ServiceResult<Long> next =
-          ServiceResult.of(() -> step.run(partition, from.firstOffsetIn(partition)));
-      if (!next.equals(ServiceResult.ok(QueueState.NEVER))) {
-        Long offset = next.orThrow();
+      long offset = step.run(partition, from.firstOffsetIn(partition));
+      if (offset != QueueState.NEVER) {
         return Optional.of(QueuePosition.of(partition, offset));
       }
     }
@@ -176,30 +176,29 @@ public final class MatchingJobs {
       return new JobChanges(count, changed, skipped, List.of(), search.unreadable(), next);
     }
 
-    Long applyIn(QueuePartition partition, long first) {
+    long applyIn(QueuePartition partition, long first) {
       long skippedBefore = skipped;
       acks.clear();
       commands.clear();
       delays.clear();
-      ServiceResult<Long> next =
-          ServiceResult.of(() -> find(partition, first))
-              .then(offset -> ServiceResult.of(() -> settle(partition)).map(_ -> offset))
-              .then(
-                  offset ->
-                      ServiceResult.of(() -> changeEach(partition))
-                          .map(failed -> Math.min(offset, failed)));
-      if (next instanceof ServiceResult.Rejected<Long>
-          && count > 0
-          && !isDryRun
-          && !takesAllDeadLetters) {
+      try {
+        long nextOffset = find(partition, first);
+        if (!acks.isEmpty()) {
+          count += partition.ack(List.copyOf(acks)).settledEvents();
+        }
+        partition.validate(delays);
+        return Math.min(nextOffset, changeEach(partition));
+      } catch (ServiceException e) {
+        if (count == 0 || isDryRun || takesAllDeadLetters) {
+          throw e;
+        }
         // An error would hide the count. If it persists, the next request gets it.
         skipped = skippedBefore;
         return first;
       }
-      return next.orThrow();
     }
 
-    private Long find(QueuePartition partition, long first) {
+    private long find(QueuePartition partition, long first) {
       if (takesAllDeadLetters && action instanceof JobAction.Settle(AckType type)) {
         acks.add(new Ack(type, 0, first, QueueState.NEVER));
         return QueueState.NEVER;
@@ -232,21 +231,9 @@ public final class MatchingJobs {
       match.job().flatMap(job -> Jobs.delayOf(job, action)).ifPresent(delays::add);
     }
 
-    private Long settle(QueuePartition partition) {
-      if (acks.isEmpty()) {
-        return count;
-      }
-      QueueResult.AckAndTakeResult result = partition.ack(List.copyOf(acks));
-      return count += result.settledEvents();
-    }
-
     /** Returns the offset of the first job that failed, or {@link QueueState#NEVER}. */
-    private Long changeEach(QueuePartition partition) {
-      partition.validate(delays);
-      return record(partition, partition.changeJobs(commands));
-    }
-
-    private Long record(QueuePartition partition, List<ServiceResult<ChangeJobResult>> results) {
+    private long changeEach(QueuePartition partition) {
+      List<ServiceResult<ChangeJobResult>> results = partition.changeJobs(commands);
       long failedOffset = QueueState.NEVER;
       ServiceError failure = null;
       for (int i = 0; i < results.size(); i++) {

@@ -2,7 +2,6 @@ package io.ottla.service.queue;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.platform.result.Done;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.poll.WaitingClient;
 import java.util.HashSet;
@@ -67,7 +66,7 @@ public final class NamedPolls {
   private void endLocally(Key key) {
     Set<Poll> ofWorker = polls.remove(key);
     if (ofWorker != null) {
-      ofWorker.forEach(poll -> poll.ended.complete(Done.DONE));
+      ofWorker.forEach(poll -> poll.ended.complete(true));
     }
   }
 
@@ -75,7 +74,7 @@ public final class NamedPolls {
   public final class Poll implements WaitingClient, AutoCloseable {
     private final Key key;
     private final WaitingClient client;
-    private final CompletableFuture<Done> ended = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
     private Poll(Key key, WaitingClient client) {
       this.key = key;
@@ -85,7 +84,7 @@ public final class NamedPolls {
     @Override
     public void onDisconnect(Runnable callback) {
       var _ = ended.thenRun(callback);
-      client.onDisconnect(() -> ended.complete(Done.DONE));
+      client.onDisconnect(() -> ended.complete(true));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.ottla.service.queue;
 
 import io.ottla.cluster.api.QueueQuery;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -42,11 +43,13 @@ public final class QueryBatch {
     Map<QueueKey, ServiceResult<?>> cached = results.computeIfAbsent(query, _ -> new HashMap<>());
     if (!cached.containsKey(partition.key())) {
       List<QueueKey> keys = keysQueriedWith(partition.key());
-      ServiceResult<List<Optional<T>>> response =
-          ServiceResult.of(() -> partition.queryLeader(keys, query));
-      for (int i = 0; i < keys.size(); i++) {
-        int index = i;
-        cached.put(keys.get(index), response.map(values -> values.get(index)));
+      try {
+        List<Optional<T>> values = partition.queryLeader(keys, query);
+        for (int i = 0; i < keys.size(); i++) {
+          cached.put(keys.get(i), ServiceResult.ok(values.get(i)));
+        }
+      } catch (ServiceException e) {
+        keys.forEach(key -> cached.put(key, ServiceResult.rejected(e.error())));
       }
     }
     var result = (ServiceResult<Optional<T>>) cached.get(partition.key());

@@ -4,7 +4,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.state.metadata.Queue;
 import java.util.List;
@@ -23,17 +23,15 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
    * it, or could find out by creating a queue with its name.
    */
   boolean isHidden(Queue queue) {
-    return !mayKnowExistence(queue.name())
-        && ServiceResult.errorOf(() -> checkVisible(queue)).isPresent();
+    return !mayKnowExistence(queue.name()) && !isVisible(queue);
   }
 
   /** Checks that the principal may be told that no queue has this name. */
   void checkMissing(String name) {
     if (!mayKnowExistence(name)) {
-      ServiceResult.throwIfPresent(
-          forbidden(
-              "queue %s does not exist, or permission for its topics is missing"
-                  .formatted(ServiceError.abbreviate(name))));
+      throw forbidden(
+          "queue %s does not exist, or permission for its topics is missing"
+              .formatted(ServiceError.abbreviate(name)));
     }
   }
 
@@ -44,105 +42,97 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
   }
 
   /**
-   * Checks the context's action on an existing queue. Seeing or consuming it requires permission
-   * for at least one of its topics.
+   * Returns whether the context's action is allowed on an existing queue. Seeing or consuming it
+   * requires permission for at least one of its topics.
    */
+  boolean mayAccess(Queue queue) {
+    return isManaging() ? mayManage(queue) : isVisible(queue);
+  }
+
+  /** Throws {@code FORBIDDEN} unless {@link #mayAccess} is true. */
   void checkAccess(Queue queue) {
-    if (context.action() == Action.MANAGE_QUEUE || context.action() == Action.MANAGE_WEBHOOK) {
+    if (isManaging()) {
       checkManage(queue);
-    } else {
-      checkVisible(queue);
+    } else if (!isVisible(queue)) {
+      throw forbidden(
+          "missing permission: %s a topic of queue %s"
+              .formatted(context.action().text(), queue.name()));
     }
   }
 
-  /** Checks that the context's action is allowed on at least one topic of the queue. */
-  private void checkVisible(Queue queue) {
-    boolean isAllowed =
-        queue.sources().isEmpty()
-            ? context.allowsGroup(cluster, queue.name())
-            : queue.sources().stream().anyMatch(source -> allowsTopic(queue, source.topic()));
-    if (!isAllowed) {
-      ServiceResult.throwIfPresent(
-          forbidden(
-              "missing permission: %s a topic of queue %s"
-                  .formatted(context.action().text(), queue.name())));
-    }
+  private boolean isManaging() {
+    return context.action() == Action.MANAGE_QUEUE || context.action() == Action.MANAGE_WEBHOOK;
+  }
+
+  /** Returns whether the context's action is allowed on at least one topic of the queue. */
+  private boolean isVisible(Queue queue) {
+    return queue.sources().isEmpty()
+        ? context.allowsGroup(cluster, queue.name())
+        : queue.sources().stream().anyMatch(source -> allowsTopic(queue, source.topic()));
   }
 
   /** Checks that a queue with this name may be created. Its topics are authorized separately. */
   void checkCreate(String name) {
     if (context.action() == Action.MANAGE_WEBHOOK) {
-      checkManageWebhook(name, List.of());
-      return;
-    }
-    if (!context.permissions().allowsNewQueue(cluster.name(), name)) {
-      ServiceResult.throwIfPresent(
-          forbidden(
-              "creating queue %1$s requires the operator role, or a grant that names it, such as consume:TOPIC@%1$s"
-                  .formatted(ServiceError.abbreviate(name))));
+      if (!mayManageWebhook(name, List.of())) {
+        throw webhookForbidden(name);
+      }
+    } else if (!context.permissions().allowsNewQueue(cluster.name(), name)) {
+      throw forbidden(
+          "creating queue %1$s requires the operator role, or a grant that names it, such as consume:TOPIC@%1$s"
+              .formatted(ServiceError.abbreviate(name)));
     }
   }
 
   /** Checks that a definition may be replaced; {@code before} is empty for a new queue. */
   void checkChange(Optional<Queue> before, Queue after) {
+    before.ifPresent(this::checkAccess);
     if (before.equals(Optional.of(after))) {
-
       return;
     }
-    Optional<ServiceError> error =
-        before.isEmpty()
-            ? ServiceResult.errorOf(() -> checkCreate(after.name()))
-            : ServiceResult.errorOf(() -> checkManage(before.get()));
+    before.ifPresentOrElse(this::checkManage, () -> checkCreate(after.name()));
     boolean changesOwner = !before.map(Queue::owner).orElse(context.owner()).equals(after.owner());
-    if (error.isEmpty() && changesOwner && !context.permissions().allows(Action.OPERATE)) {
-      ServiceResult.throwIfPresent(
-          forbidden("changing the owner of a queue requires the operator role"));
-      return;
+    if (changesOwner && !context.permissions().allows(Action.OPERATE)) {
+      throw forbidden("changing the owner of a queue requires the operator role");
     }
-    ServiceResult.throwIfPresent(error);
     checkManage(after);
   }
 
-  /** Checks that a queue may be changed or deleted. */
-  void checkManage(Queue queue) {
+  /** Returns whether a queue may be changed or deleted. */
+  boolean mayManage(Queue queue) {
     if (context.permissions().allows(Action.OPERATE)) {
+      return true;
+    }
+    return queue.webhook().isPresent()
+        ? mayManageWebhook(queue.name(), queue.topics())
+        : context.owner().equals(queue.owner())
+            && queue.topics().stream().allMatch(topic -> allowsTopic(queue, topic));
+  }
 
+  /** Throws {@code FORBIDDEN} unless {@link #mayManage} is true. */
+  void checkManage(Queue queue) {
+    if (mayManage(queue)) {
       return;
     }
     if (queue.webhook().isPresent()) {
-      checkManageWebhook(queue.name(), queue.topics());
-      return;
+      throw webhookForbidden(queue.name());
     }
-    if (!context.owner().equals(queue.owner())) {
-      ServiceResult.throwIfPresent(
-          forbidden(
-              "changing queue %s or its topics requires the operator role or ownership"
-                  .formatted(queue.name())));
-      return;
-    }
-    if (!queue.topics().stream().allMatch(topic -> allowsTopic(queue, topic))) {
-      ServiceResult.throwIfPresent(
-          forbidden("missing permission: consume all topics of queue " + queue.name()));
-    }
+    throw forbidden(
+        context.owner().equals(queue.owner())
+            ? "missing permission: consume all topics of queue " + queue.name()
+            : "changing queue %s or its topics requires the operator role or ownership"
+                .formatted(queue.name()));
   }
 
   /** A webhook is managed by all principals whose grants cover it, regardless of its owner. */
-  private void checkManageWebhook(String name, List<String> topics) {
+  private boolean mayManageWebhook(String name, List<String> topics) {
     var consumer = new AuthorizationContext(context.permissions(), Action.CONSUME);
-    boolean isAllowed =
-        allowsWebhook(name, Optional.empty())
-            && topics.stream()
-                .allMatch(
-                    topic ->
-                        allowsWebhook(name, Optional.of(topic))
-                            && consumer.allowsTopic(cluster.name(), topic));
-    if (!isAllowed) {
-      ServiceResult.throwIfPresent(
-          forbidden(
-              ("managing webhook %1$s requires the operator role, or the grants webhook:TOPIC@%1$s"
-                      + " and consume:TOPIC for each of its topics")
-                  .formatted(ServiceError.abbreviate(name))));
-    }
+    return allowsWebhook(name, Optional.empty())
+        && topics.stream()
+            .allMatch(
+                topic ->
+                    allowsWebhook(name, Optional.of(topic))
+                        && consumer.allowsTopic(cluster.name(), topic));
   }
 
   private boolean allowsWebhook(String name, Optional<String> topic) {
@@ -155,7 +145,14 @@ record QueueAuthorization(AuthorizationContext context, ServingCluster cluster) 
     return context.allowsTopicInGroup(cluster.name(), topic, queue.name());
   }
 
-  private static Optional<ServiceError> forbidden(String detail) {
-    return Optional.of(ServiceError.of(ErrorCode.FORBIDDEN, detail));
+  private static ServiceException webhookForbidden(String name) {
+    return forbidden(
+        ("managing webhook %1$s requires the operator role, or the grants webhook:TOPIC@%1$s"
+                + " and consume:TOPIC for each of its topics")
+            .formatted(ServiceError.abbreviate(name)));
+  }
+
+  private static ServiceException forbidden(String detail) {
+    return new ServiceException(ErrorCode.FORBIDDEN, detail);
   }
 }

@@ -1,7 +1,6 @@
 package io.ottla.service.queue;
 
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.queue.QueueActivity.LastSeen;
@@ -98,20 +97,14 @@ public enum QueueHealth {
 
   /** Like {@link #of}, but asks the leaders for the other inputs, if the counts need them. */
   public static QueueHealth query(ServedQueue served, QueueCounts counts) {
-    boolean mayBeBlocked =
-        served.queue().settings().orderedByPartition() && counts.unfinished() > 0;
-    ServiceResult<Boolean> blocked =
-        mayBeBlocked
-            ? ServiceResult.of(() -> served.failures())
-                .map(all -> all.stream().anyMatch(each -> each.blocking().isPresent()))
-            : ServiceResult.ok(false);
+    boolean isBlocked =
+        served.queue().settings().orderedByPartition()
+            && counts.unfinished() > 0
+            && served.failures().stream().anyMatch(each -> each.blocking().isPresent());
     boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;
-    Boolean isBlocked = blocked.orThrow();
-    if (dependsOnActivity) {
-      LastSeen seen = served.lastSeen();
-      return of(served, counts, Optional.of(seen), isBlocked);
-    }
-    return of(served, counts, Optional.empty(), isBlocked);
+    Optional<LastSeen> lastSeen =
+        dependsOnActivity ? Optional.of(served.lastSeen()) : Optional.empty();
+    return of(served, counts, lastSeen, isBlocked);
   }
 
   /** Returns whether this condition loses work, so that no other state may hide it. */

@@ -6,6 +6,7 @@ import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
@@ -154,19 +155,20 @@ public final class QueueLosses {
   }
 
   /**
-   * Decides whether the operation may proceed. It may if it is forced, or removes no job.
+   * Checks that the operation is forced, or removes no job.
    *
-   * @return {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable error if a
-   *     partition is unavailable for longer than an election
+   * @throws ServiceException {@code DATA_LOSS_NOT_ALLOWED} with the number of jobs, or a retriable
+   *     error if a partition is unavailable for longer than an election
    */
   public void check(boolean isForced) {
     if (isForced || partitionsByEndOffset.isEmpty()) {
-
       return;
     }
-    ServiceResult.ofVoid(() -> LeaderRetry.run(cluster, this::requireNoJobs))
-        .mapError(error -> error.inField("force"))
-        .orThrow();
+    try {
+      LeaderRetry.run(cluster, this::requireNoJobs);
+    } catch (ServiceException e) {
+      throw e.error().inField("force").exception();
+    }
   }
 
   private void requireNoJobs() {
@@ -196,11 +198,12 @@ public final class QueueLosses {
   }
 
   /** Returns the error of {@link #check} for the jobs that {@link ErasedJobs} has counted. */
-  static ServiceError rejectErasure(
+  static ServiceException rejectErasure(
       ServingCluster cluster, Topic topic, JobCount total, SortedSet<String> queues) {
     return ofAllJobs(cluster, "erasing these keys from topic " + topic.name(), List.of())
         .reject(total, queues)
-        .inField("force");
+        .inField("force")
+        .exception();
   }
 
   /** Also logs the reason, because some Kafka responses have no field for it. */

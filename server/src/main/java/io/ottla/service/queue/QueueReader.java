@@ -6,7 +6,7 @@ import io.ottla.cluster.api.TieredTopics;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
@@ -63,8 +63,8 @@ public final class QueueReader {
    * <p>Events that a running erasure covers are skipped, as they will be once they have left the
    * log.
    *
-   * <p>Unless the queue is ordered, events that the bucket cannot supply now are deferred. The
-   * result is then {@code BUCKET_UNAVAILABLE} only if there is no other event.
+   * <p>Unless the queue is ordered, events that the bucket cannot supply now are deferred. The read
+   * then fails with {@code BUCKET_UNAVAILABLE} only if there is no other event.
    *
    * @param firstBatches the result of a read at the first leased offset, if the caller has one
    */
@@ -80,8 +80,7 @@ public final class QueueReader {
     reader.firstBatches = firstBatches.orElse(null);
     taken.delivered().forEach(range -> reader.read(partition, range));
     if (!reader.unreadAcks.isEmpty()) {
-      // If this fails, the events are redelivered when the lease expires.
-      var _ = ServiceResult.of(() -> partition.ackAndTake(take.withdrawal(reader.unreadAcks)));
+      partition.tryAckAndTake(take.withdrawal(reader.unreadAcks));
     }
     traffic.add(partition.topic().id(), reader.events.size(), reader.collector.collectedBytes());
     return reader.toResult();
@@ -98,10 +97,11 @@ public final class QueueReader {
     if (partition.cluster().safeMode().isLocal()) {
       return Optional.empty();
     }
-    return ServiceResult.of(() -> HeldParts.call(() -> copyKey(partition, offset)))
-            instanceof ServiceResult.Ok<Optional<byte[]>>(Optional<byte[]> key)
-        ? key
-        : Optional.empty();
+    try {
+      return HeldParts.call(() -> copyKey(partition, offset));
+    } catch (ServiceException e) {
+      return Optional.empty();
+    }
   }
 
   private Optional<byte[]> copyKey(QueuePartition partition, long offset) {
@@ -130,13 +130,11 @@ public final class QueueReader {
     final List<QueueEvent> events = new ArrayList<>();
     final List<Ack> unreadAcks = new ArrayList<>();
 
-    /**
-     * Why reading stopped, or null if it has not. Returned as an error only if no event was read.
-     */
+    /** Why reading stopped, or null if it has not. Thrown only if no event was read. */
     @Nullable ServiceError stopReason;
 
     /**
-     * Why offloaded events were deferred, or null if none were. Returned like {@link #stopReason}.
+     * Why offloaded events were deferred, or null if none were. Thrown like {@link #stopReason}.
      */
     @Nullable ServiceError bucketError;
 

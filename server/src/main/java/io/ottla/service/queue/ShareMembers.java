@@ -81,8 +81,8 @@ public final class ShareMembers {
   }
 
   /**
-   * Returns the queue, or an error if it has members or is a webhook queue. Kafka likewise requires
-   * a group to be empty before it is reset or deleted.
+   * Returns the queue. Fails if it has members or is a webhook queue. Kafka likewise requires a
+   * group to be empty before it is reset or deleted.
    */
   public ServedQueue requireNoMembers(ServedQueue queue) {
     if (!membersOf(queue).isEmpty()) {

@@ -6,10 +6,9 @@ import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.dispatch.ProposedTake;
 import io.ottla.cluster.dispatch.WorkerPool;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.partition.PartitionRead;
@@ -64,7 +63,7 @@ public final class TakeEvents {
   private final QueueReader reader;
 
   /** Completing a value ends the wait of a request, as its retry does. */
-  private final Map<LeaseKey, CompletableFuture<Done>> waits = new ConcurrentHashMap<>();
+  private final Map<LeaseKey, CompletableFuture<Boolean>> waits = new ConcurrentHashMap<>();
 
   /** The {@link System#nanoTime} at which half of a lease from a remote leader has elapsed. */
   private final Cache<LeaseKey, Long> leaseMidpoints =
@@ -153,12 +152,14 @@ public final class TakeEvents {
     var key = new LeaseKey(queue.queue().id(), request.lease());
     var earlier = operation.maxEvents == 0 ? null : waits.put(key, operation.cancelled);
     if (earlier != null && request.mode() == TakeMode.WORKER_RETRY) {
-      earlier.complete(Done.DONE);
+      earlier.complete(true);
     }
     try {
       operation.acknowledgeAndTake();
       operation.awaitEvents();
       return operation.toResult();
+    } catch (ServiceException e) {
+      return operation.toFailure(e.error());
     } finally {
       waits.remove(key, operation.cancelled);
     }
@@ -180,8 +181,12 @@ public final class TakeEvents {
   public TakeResult receive(
       ServedQueue queue, TakeRequest request, AckAndTake command, ProposedTake proposed) {
     TakeOperation operation = new TakeOperation(queue, request);
-    operation.receive(command, proposed);
-    return operation.toResult();
+    try {
+      operation.receive(command, proposed);
+      return operation.toResult();
+    } catch (ServiceException e) {
+      return operation.toFailure(e.error());
+    }
   }
 
   /** The state of a single take. Confined to the request's thread. */
@@ -190,7 +195,7 @@ public final class TakeEvents {
     private final int maxEvents;
     private final long deadlineNanos;
     private final Map<QueueKey, AckAndTakeResult> ackResults = new HashMap<>();
-    private final CompletableFuture<Done> cancelled = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
     private ServedQueue queue;
 
     /**
@@ -204,7 +209,6 @@ public final class TakeEvents {
     private boolean hasEndedLease;
 
     private List<QueueEvent> events = List.of();
-    private @Nullable ServiceError error;
 
     /**
      * Why offloaded events were deferred. The take then tries the other due events, but does not
@@ -221,7 +225,11 @@ public final class TakeEvents {
 
     TakeResult toResult() {
       return new TakeResult(
-          ackResults, events, Optional.ofNullable(needsEvents() ? bucketError : error));
+          ackResults, events, Optional.ofNullable(needsEvents() ? bucketError : null));
+    }
+
+    TakeResult toFailure(ServiceError error) {
+      return new TakeResult(ackResults, List.of(), Optional.of(error));
     }
 
     /** Applies all acknowledgements and takes the events that are immediately available. */
@@ -239,13 +247,13 @@ public final class TakeEvents {
               ? rotation.select(queue, ackPartitions, maxEvents)
               : null;
       for (QueuePartition partition : ackPartitions) {
-        if (error == null && (next == null || !next.key().equals(partition.key()))) {
+        if (next == null || !next.key().equals(partition.key())) {
           List<Ack> acks = acksOf(partition);
-          unwrapOrSaveError(
-                  idle != null && ackPartitions.size() == 1 && mayDeferAcks(partition)
-                      ? ServiceResult.of(() -> partition.ackDeferred(acks, idle::hasSpareWorkers))
-                      : ServiceResult.of(() -> partition.ack(acks)))
-              .ifPresent(result -> onAcknowledged(partition, result));
+          onAcknowledged(
+              partition,
+              idle != null && ackPartitions.size() == 1 && mayDeferAcks(partition)
+                  ? partition.ackDeferred(acks, idle::hasSpareWorkers)
+                  : partition.ack(acks));
         }
       }
       boolean mayBeRetried = request.mode() == TakeMode.WORKER_RETRY;
@@ -295,9 +303,12 @@ public final class TakeEvents {
     }
 
     private void takeInTurn(QueuePartition partition, TakeMode mode) {
-      takeFromPartition(partition, acksOf(partition), mode);
-      if (events.isEmpty()) {
-        rotation.onEmpty(queue, partition);
+      try {
+        takeFromPartition(partition, acksOf(partition), mode);
+      } finally {
+        if (events.isEmpty()) {
+          rotation.onEmpty(queue, partition);
+        }
       }
     }
 
@@ -306,8 +317,12 @@ public final class TakeEvents {
       var query = new QueueQuery.HoldsLease(request.lease());
       var holdsLease = queue.batchedQuery(query);
       if (queue.partitions().stream().map(holdsLease).anyMatch(Optional::isEmpty)) {
-        // Wait for all partitions, since any of them may hold the lease.
-        var _ = ServiceResult.of(() -> queue.awaitReady());
+        try {
+          // Wait for all partitions, since any of them may hold the lease.
+          queue.awaitReady();
+        } catch (ServiceException e) {
+          // Search those that are ready.
+        }
         holdsLease = queue.batchedQuery(query);
       }
       for (QueuePartition partition : queue.partitions()) {
@@ -346,13 +361,17 @@ public final class TakeEvents {
     void awaitEvents() throws InterruptedException {
       boolean shouldWait = needsEvents() && request.limits().maxWait().isPositive();
       if (shouldWait) {
-        request.client().onDisconnect(() -> cancelled.complete(Done.DONE));
+        request.client().onDisconnect(() -> cancelled.complete(true));
       } else if (needsEvents()
           && queue.queue().settings().isScanned()
           && queue.queue().webhook().isEmpty()) {
         ScannedQueues.awaitScan(queue);
       }
-      while (needsEvents() && !cancelled.isDone() && refreshQueue()) {
+      while (needsEvents() && !cancelled.isDone()) {
+        queue = queue.refresh().orElseThrow(() -> Queues.notFound(queue.queue().name()));
+        if (!waitingWorkers.isServed(queue) && !queue.isAnyPartitionReady()) {
+          queue.awaitReady();
+        }
         boolean hasTaken =
             (bucketError == null && deadlineNanos - System.nanoTime() > 0)
                 ? awaitTake()
@@ -382,35 +401,17 @@ public final class TakeEvents {
               .filter(each -> each.key().equals(proposed.key()))
               .findAny()
               .orElseThrow();
-      proposed
-          .result()
-          .or(() -> unwrapOrSaveError(ServiceResult.of(() -> partition.ackAndTake(command))))
-          .ifPresent(taken -> read(partition, command, taken, proposed.firstBatches()));
+      AckAndTakeResult taken = proposed.result().orElseGet(() -> partition.ackAndTake(command));
+      read(partition, command, taken, proposed.firstBatches());
     }
 
     private boolean needsEvents() {
-      return maxEvents > 0 && events.isEmpty() && error == null;
-    }
-
-    /**
-     * Reloads the queue's metadata. Returns false and saves the error if the queue was deleted or
-     * is unavailable.
-     */
-    private boolean refreshQueue() {
-      Optional<ServedQueue> current = queue.refresh();
-      queue = current.orElse(queue);
-      if (current.isEmpty()) {
-        unwrapOrSaveError(ServiceResult.of(() -> Queues.notFound(queue.queue().name())));
-      } else if (!waitingWorkers.isServed(queue) && !queue.isAnyPartitionReady()) {
-        unwrapOrSaveError(ServiceResult.of(() -> queue.awaitReady()));
-      }
-      return error == null;
+      return maxEvents > 0 && events.isEmpty();
     }
 
     private void takeFromPartition(QueuePartition partition, List<Ack> acks, TakeMode mode) {
       AckAndTake command = request.newTake(partition.rules(), minOffsetsToLease, mode, acks);
-      unwrapOrSaveError(ServiceResult.of(() -> partition.ackAndTake(command)))
-          .ifPresent(taken -> read(partition, command, taken, Optional.empty()));
+      read(partition, command, partition.ackAndTake(command), Optional.empty());
     }
 
     private void read(
@@ -428,16 +429,13 @@ public final class TakeEvents {
         return;
       }
       ReadLimits limits = request.limitsUnder(partition.rules());
-      events =
-          unwrapOrSaveError(
-                  ServiceResult.of(
-                      () -> reader.readLeased(partition, command, taken, firstBatches, limits)))
-              .orElse(events);
-      if (error != null
-          && error.code() == ErrorCode.BUCKET_UNAVAILABLE
-          && !partition.rules().ordered()) {
-        bucketError = error;
-        error = null;
+      try {
+        events = reader.readLeased(partition, command, taken, firstBatches, limits);
+      } catch (ServiceException e) {
+        if (e.code() != ErrorCode.BUCKET_UNAVAILABLE || partition.rules().ordered()) {
+          throw e;
+        }
+        bucketError = e.error();
       }
       if (events.isEmpty() && !taken.delivered().isEmpty()) {
         minOffsetsToLease = Math.min(2 * command.maxEvents(), Lease.MAX_EVENTS);
@@ -451,26 +449,19 @@ public final class TakeEvents {
       ServedQueue others =
           ServedQueue.of(
               queue.cluster(), queue.queue(), other -> !other.key().equals(partition.key()));
-      if (ServiceResult.of(() -> others.queryAll(new QueueQuery.HasSuspectInFlight()))
-          .toOptional()
-          .filter(inFlight -> !inFlight.contains(true))
-          .isPresent()) {
-        return true;
+      try {
+        if (!others.queryAll(new QueueQuery.HasSuspectInFlight()).contains(true)) {
+          return true;
+        }
+      } catch (ServiceException e) {
+        // A partition that cannot answer may have a suspect in flight.
       }
       long maxDelayMs = SUSPECT_DELAY_MS_PER_PARTITION * (others.partitions().size() + 1);
       long delayMs = ThreadLocalRandom.current().nextLong(maxDelayMs / 2, maxDelayMs);
       long offset = taken.delivered().getFirst().first();
       var defer = new Ack(AckType.DEFER, take.lease(), offset, offset + 1, delayMs, "");
-      // If this fails, the event is redelivered when the lease expires.
-      var _ = ServiceResult.of(() -> partition.ackAndTake(take.withdrawal(List.of(defer))));
+      partition.tryAckAndTake(take.withdrawal(List.of(defer)));
       return false;
-    }
-
-    private <T> Optional<T> unwrapOrSaveError(ServiceResult<T> result) {
-      if (result instanceof ServiceResult.Rejected<T>(ServiceError cause)) {
-        error = cause;
-      }
-      return result instanceof ServiceResult.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
     }
   }
 }

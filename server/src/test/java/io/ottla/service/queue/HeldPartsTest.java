@@ -5,7 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.Rejections;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.service.TestServices;
 import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.service.fetch.reader.ReadLimits;
@@ -35,21 +36,14 @@ class HeldPartsTest {
       var start = QueuePosition.START;
 
       assertWaitsForPermit(
-          () ->
-              ServiceResult.of(
-                  () ->
-                      services
-                          .jobs()
-                          .matching()
-                          .list(queue, JobSelector.Matching.ALL, start, limits)));
-      assertWaitsForPermit(
-          () -> ServiceResult.of(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, start, 1000)));
+          () -> services.jobs().matching().list(queue, JobSelector.Matching.ALL, start, limits));
+      assertWaitsForPermit(() -> ResendEvents.range(queue, 0, Long.MAX_VALUE, start, 1000));
     }
   }
 
   @Test
   void requestThatGetsNoPermitIsOverloaded() throws Exception {
-    Supplier<ServiceResult<?>> read = () -> ServiceResult.of(() -> HeldParts.call(() -> true));
+    Supplier<ServiceError> read = () -> Rejections.errorOf(() -> HeldParts.call(() -> true));
     var task = new FutureTask<>(() -> ownerWithOnePermit.call(read::get));
 
     whileHoldingPermit(
@@ -59,13 +53,10 @@ class HeldPartsTest {
           Awaitility.await().until(task::isDone);
         });
 
-    assertThat(task.get())
-        .isInstanceOfSatisfying(
-            ServiceResult.Rejected.class,
-            rejected -> assertThat(rejected.error().code()).isEqualTo(ErrorCode.OVERLOADED));
+    assertThat(task.get().code()).isEqualTo(ErrorCode.OVERLOADED);
   }
 
-  private void assertWaitsForPermit(Supplier<ServiceResult<?>> request) throws Exception {
+  private void assertWaitsForPermit(Supplier<Object> request) throws Exception {
     var task = new FutureTask<>(() -> ownerWithOnePermit.call(request::get));
 
     whileHoldingPermit(
@@ -73,21 +64,20 @@ class HeldPartsTest {
           startAndAwaitWaiting(task);
           assertThat(Claimant.UNRESTRICTED.call(request::get))
               .as("another owner's request")
-              .isInstanceOf(ServiceResult.Ok.class);
+              .isNotNull();
           assertThat(task.isDone()).isFalse();
         });
 
-    assertThat(task.get()).isInstanceOf(ServiceResult.Ok.class);
+    assertThat(task.get()).isNotNull();
   }
 
   private void whileHoldingPermit(Runnable action) {
-    Supplier<ServiceResult<Boolean>> read =
+    Supplier<Boolean> read =
         () -> {
           action.run();
-          return ServiceResult.ok(true);
+          return true;
         };
-    assertThat(ownerWithOnePermit.call(() -> ServiceResult.of(() -> HeldParts.call(read))))
-        .isInstanceOf(ServiceResult.Ok.class);
+    assertThat(ownerWithOnePermit.call(() -> HeldParts.call(read))).isTrue();
   }
 
   private static Thread startAndAwaitWaiting(Runnable task) {
