@@ -2,7 +2,6 @@ package io.ottla.service.webhook;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.fetch.reader.EventUids;
 import io.ottla.service.queue.QueueEvent;
 import io.ottla.service.queue.QueuePartition;
@@ -34,16 +33,13 @@ record LeasedEvent(
 
   /** Makes the event available again, without using an attempt. Blocks. */
   void returnToQueue() {
-    var _ =
-        ServiceResult.of(
-            () ->
-                partition.ack(List.of(new Ack(AckType.RETURN, range.lease(), offset, offset + 1))));
+    partition.tryAck(List.of(new Ack(AckType.RETURN, range.lease(), offset, offset + 1)));
   }
 
   /** Makes the event a dead letter without an attempt. Blocks. */
   void reject(String reason) {
-    var ack = new Ack(AckType.REJECT, range.lease(), offset, offset + 1, 0, reason);
-    var _ = ServiceResult.of(() -> partition.ack(List.of(ack)));
+    partition.tryAck(
+        List.of(new Ack(AckType.REJECT, range.lease(), offset, offset + 1, 0, reason)));
   }
 
   /**

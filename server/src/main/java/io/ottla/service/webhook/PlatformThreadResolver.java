@@ -3,6 +3,8 @@ package io.ottla.service.webhook;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.FairShare;
 import io.ottla.platform.memory.MemoryPool;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -55,7 +57,8 @@ final class PlatformThreadResolver implements EndpointPolicy.Resolver {
   /**
    * Blocks for up to ten seconds.
    *
-   * @throws TooManyLookupsException if the current claimant has used up its part of the threads
+   * @throws ServiceException {@code OVERLOADED} if the current claimant has used up its part of the
+   *     threads. Unlike an {@link IOException}, this says nothing about the endpoint
    */
   @Override
   public InetAddress[] resolve(String host) throws IOException {
@@ -71,7 +74,9 @@ final class PlatformThreadResolver implements EndpointPolicy.Resolver {
     FairShare share = running.shareOf(Claimant.current());
     if (!share.tryReserve(1)) {
       warnOccasionally(share.claimant());
-      throw new TooManyLookupsException();
+      throw new ServiceException(
+          ErrorCode.OVERLOADED,
+          "too many DNS lookups for this owner's webhooks are unfinished; retry the request");
     }
     var lookup = new CompletableFuture<InetAddress[]>();
     CompletableFuture<InetAddress[]> concurrent = lookups.putIfAbsent(host, lookup);

@@ -49,7 +49,6 @@ final class PrivateAuthorities {
   static void validate(String pem) {
     try {
       socketFactory(pem);
-
     } catch (IOException e) {
       throw ServiceError.invalid(
               "ca_certificate",

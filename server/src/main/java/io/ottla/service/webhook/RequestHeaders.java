@@ -3,7 +3,7 @@ package io.ottla.service.webhook;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.record.Header;
 import java.util.Arrays;
 import java.util.Collection;
@@ -51,47 +51,37 @@ final class RequestHeaders {
     long chars = 0;
     for (Map.Entry<String, String> header : headers.entrySet()) {
       if (!VALUE.matcher(header.getValue()).matches()) {
-        ServiceResult.throwIfPresent(
-            invalid("headers", "must have values of printable ASCII characters"));
-        return;
+        throw invalid("headers", "must have values of printable ASCII characters");
       }
       chars += header.getKey().length() + header.getValue().length();
     }
     if (chars > MAX_CONFIGURED_CHARS) {
-      ServiceResult.throwIfPresent(
-          invalid("headers", "must have at most " + MAX_CONFIGURED_CHARS + " characters in total"));
-    } else {
-      validateNames("headers", headers.keySet());
+      throw invalid(
+          "headers", "must have at most " + MAX_CONFIGURED_CHARS + " characters in total");
     }
+    validateNames("headers", headers.keySet());
   }
 
   static void validateNames(String field, Collection<String> names) {
     if (names.size() > MAX_CONFIGURED_HEADERS) {
-      ServiceResult.throwIfPresent(
-          invalid(field, "must have at most " + MAX_CONFIGURED_HEADERS + " entries"));
-      return;
+      throw invalid(field, "must have at most " + MAX_CONFIGURED_HEADERS + " entries");
     }
     Set<String> seen = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
     for (String name : names) {
       if (!NAME.matcher(name).matches()) {
-        ServiceResult.throwIfPresent(
-            invalid(field, "must have valid HTTP header names of at most 100 characters"));
-        return;
+        throw invalid(field, "must have valid HTTP header names of at most 100 characters");
       }
       if (RESERVED_NAME.matcher(name).matches()) {
-        ServiceResult.throwIfPresent(
-            invalid(field, "must not contain the reserved header " + name));
-        return;
+        throw invalid(field, "must not contain the reserved header " + name);
       }
       if (!seen.add(name)) {
-        ServiceResult.throwIfPresent(invalid(field, "contains " + name + " twice"));
-        return;
+        throw invalid(field, "contains " + name + " twice");
       }
     }
   }
 
-  private static Optional<ServiceError> invalid(String field, String rule) {
-    return Optional.of(ServiceError.invalid(field, field + " " + rule));
+  private static ServiceException invalid(String field, String rule) {
+    return ServiceError.invalid(field, field + " " + rule).exception();
   }
 
   /**

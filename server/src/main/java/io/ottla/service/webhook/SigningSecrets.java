@@ -25,7 +25,7 @@ final class SigningSecrets {
     return PREFIX + Base64.getEncoder().encodeToString(key);
   }
 
-  /** Returns an error, which does not quote the secret, unless it is well-formed. */
+  /** Checks that a secret is well-formed. The error does not quote it. */
   static void validate(String secret) {
     if (!isValid(secret)) {
       throw ServiceError.invalid(

@@ -100,7 +100,8 @@ public final class WebhookClient {
   /**
    * Sends the message and blocks for the response. I/O failures are returned as status 0.
    *
-   * @throws TooManyLookupsException if no attempt was made
+   * @throws ServiceException {@code OVERLOADED} if no attempt was made, because too many DNS
+   *     lookups are unfinished
    */
   Exchange post(Webhook webhook, WebhookMessage message) {
     var call = new Call(message.toRequest(webhook, clock.instant()));

@@ -8,7 +8,7 @@ import io.ottla.cluster.dispatch.ProposedTake;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.FairPermits.Permit;
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.Lease;
@@ -40,7 +40,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -377,9 +376,6 @@ final class WebhookSender {
         () -> {
           try {
             claimant.run(() -> deliver(delivery));
-          } catch (TooManyLookupsException e) {
-            backOff();
-            delivery.event().returnToQueue();
           } catch (RuntimeException | Error e) {
             LOG.error("webhook delivery failed unexpectedly: name={}", name, e);
           } finally {
@@ -398,8 +394,17 @@ final class WebhookSender {
 
   private void deliver(Delivery delivery) {
     LeasedEvent event = delivery.event();
-    Exchange exchange =
-        webhooks.client.post(event.partition().queue().webhook().orElseThrow(), delivery.message());
+    Exchange exchange;
+    try {
+      exchange =
+          webhooks.client.post(
+              event.partition().queue().webhook().orElseThrow(), delivery.message());
+    } catch (ServiceException e) {
+      // Too many DNS lookups are unfinished, so no attempt was made.
+      backOff();
+      event.returnToQueue();
+      return;
+    }
     record(exchange, delivery.breaker(), delivery.isProbe());
     DeliveryAttempt attempt = exchange.attempt();
     DeliveryOutcome outcome = DeliveryOutcome.of(attempt);
@@ -439,17 +444,18 @@ final class WebhookSender {
 
   /** Pauses the webhook, and returns whether that succeeded. */
   private boolean pause(DeliveryAttempt attempt) {
-    UnaryOperator<Queue> update = queue -> queue.with(queue.settings().withPaused(true));
-    boolean isPaused =
-        localQueue()
-            .flatMap(
-                queue -> ServiceResult.of(() -> webhooks.queues.alter(queue, update)).toOptional())
-            .isPresent();
-    if (isPaused) {
-      LOG.warn("webhook paused: name={} reason={}", name, attempt.detail());
-      webhooks.resetOnAllNodes(id);
+    ServedQueue served = localQueue().orElse(null);
+    if (served == null) {
+      return false;
     }
-    return isPaused;
+    try {
+      webhooks.queues.alter(served, queue -> queue.with(queue.settings().withPaused(true)));
+    } catch (ServiceException e) {
+      return false;
+    }
+    LOG.warn("webhook paused: name={} reason={}", name, attempt.detail());
+    webhooks.resetOnAllNodes(id);
+    return true;
   }
 
   /** Records the result of a request. If it was throttled, blocks to notify the other nodes. */

@@ -2,7 +2,6 @@ package io.ottla.service.webhook;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.Webhook;
@@ -65,19 +64,10 @@ public record WebhookUpdate(
 
   /** Checks the syntax of all settings except the URL. */
   void validateSyntax() {
-    ServiceResult.throwIfPresent(
-        secret.flatMap(arg0 -> ServiceResult.errorOf(() -> SigningSecrets.validate(arg0))));
-    ServiceResult.throwIfPresent(
-        headers.flatMap(arg1 -> ServiceResult.errorOf(() -> RequestHeaders.validate(arg1))));
-    ServiceResult.throwIfPresent(
-        forwardHeaders.flatMap(
-            names ->
-                ServiceResult.errorOf(
-                    () -> RequestHeaders.validateNames("forward_headers", names))));
-    ServiceResult.throwIfPresent(
-        caCertificate
-            .filter(pem -> !pem.isEmpty())
-            .flatMap(arg2 -> ServiceResult.errorOf(() -> PrivateAuthorities.validate(arg2))));
+    secret.ifPresent(SigningSecrets::validate);
+    headers.ifPresent(RequestHeaders::validate);
+    forwardHeaders.ifPresent(names -> RequestHeaders.validateNames("forward_headers", names));
+    caCertificate.filter(pem -> !pem.isEmpty()).ifPresent(PrivateAuthorities::validate);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.ottla.service.webhook;
 
+import io.ottla.platform.result.ServiceException;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +24,7 @@ public final class SilentNameServer implements AutoCloseable {
         host -> {
           try {
             return resolver.resolve(host);
-          } catch (TooManyLookupsException e) {
+          } catch (ServiceException e) {
             rejectedLookups.incrementAndGet();
             throw e;
           }

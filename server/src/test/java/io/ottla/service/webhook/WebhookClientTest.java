@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.memory.CacheBudget;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.Rejections;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.tls.TestCertificates;
 import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.service.webhook.WebhookClient.Exchange;
@@ -176,8 +178,8 @@ class WebhookClientTest {
     SSLContext tls = ScriptedEndpoint.serverContext(directory);
     String authority = Files.readString(directory.resolve("ca.pem"));
     String privateKey = Files.readString(directory.resolve("server-key.pem"));
-    assertThat(ServiceResult.errorOf(() -> PrivateAuthorities.validate(authority + privateKey)))
-        .isPresent();
+    assertThatThrownBy(() -> PrivateAuthorities.validate(authority + privateKey))
+        .isInstanceOf(ServiceException.class);
     try (ServerSocket server = tls.getServerSocketFactory().createServerSocket(0, 5, LOOPBACK)) {
       serveResponse(server, "HTTP/1.1 200 OK\r\n\r\n");
       String port = ":" + server.getLocalPort();
@@ -301,7 +303,8 @@ class WebhookClientTest {
 
     assertThat(resolver.resolve("192.0.2.1")).containsExactly(InetAddress.ofLiteral("192.0.2.1"));
     assertThat(resolver.resolve("[::1]")).containsExactly(InetAddress.ofLiteral("::1"));
-    assertThatThrownBy(() -> resolver.resolve("name")).isInstanceOf(TooManyLookupsException.class);
+    assertThat(Rejections.errorOf(() -> resolver.resolve("name")).code())
+        .isEqualTo(ErrorCode.OVERLOADED);
   }
 
   private static void serveResponse(ServerSocket server, String response) {

@@ -1,6 +1,7 @@
 package io.ottla.service.webhook.incoming;
 
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.IncomingWebhook.Encoding;
 import io.ottla.state.metadata.IncomingWebhook.Mapping;
@@ -35,23 +36,23 @@ public record IncomingWebhookUpdate(
 
   private static final int DEFAULT_PREVIOUS_SECRET_TTL_MS = 86_400_000;
 
-  /** Returns a new webhook with these settings, or the first error. */
+  /** Returns a new webhook with these settings. Fails for the first invalid one. */
   IncomingWebhook create(String name, long nowMs) {
     if (!Names.isTopicName(name)) {
-      return invalid("name", "must match " + Names.TOPIC_REGEX);
+      throw invalid("name", "must match " + Names.TOPIC_REGEX);
     }
     String required = "is required to create incoming webhook " + name;
     if (topic.isEmpty()) {
-      return invalid("topic", required);
+      throw invalid("topic", required);
     }
     if (verification.isEmpty()) {
-      return invalid("verification", required);
+      throw invalid("verification", required);
     }
     if (secret.isEmpty()) {
-      return invalid("secret", required);
+      throw invalid("secret", required);
     }
     if (verification.get() == Verification.HMAC && signatureHeader.isEmpty()) {
-      return invalid("signature_header", "is required with the verification hmac");
+      throw invalid("signature_header", "is required with the verification hmac");
     }
     var defaults =
         new IncomingWebhook(
@@ -67,27 +68,28 @@ public record IncomingWebhookUpdate(
   }
 
   /**
-   * Returns the webhook with these settings, or the first error. An error never quotes a secret.
+   * Returns the webhook with these settings. Fails for the first invalid one, but never quotes a
+   * secret.
    */
   IncomingWebhook applyTo(IncomingWebhook webhook, long nowMs) {
     Verification method = webhook.verification();
     if (verification.orElse(method) != method) {
-      return invalid("verification", "cannot be changed; it is " + method.text());
+      throw invalid("verification", "cannot be changed; it is " + method.text());
     }
     if (toleranceMs.isPresent() && !method.signsTimestamp()) {
-      return invalid(
+      throw invalid(
           "tolerance_ms", "does not apply, because " + method.text() + " has no signed timestamp");
     }
     if (method != Verification.HMAC
         && (signatureHeader.isPresent() || signatureEncoding.isPresent())) {
-      return invalid(
+      throw invalid(
           signatureHeader.isPresent() ? "signature_header" : "signature_encoding",
           "applies only to the verification hmac");
     }
     Optional<String> violation =
         secret.flatMap(text -> SignatureVerifier.checkSecret(method, text));
     if (violation.isPresent()) {
-      return invalid("secret", violation.get());
+      throw invalid("secret", violation.get());
     }
     Secrets secrets = rotate(webhook.secrets(), nowMs);
     return new IncomingWebhook(
@@ -118,13 +120,15 @@ public record IncomingWebhookUpdate(
       return Secrets.of(current);
     }
     Optional<String> previous = isNew ? Optional.of(secrets.current()) : secrets.previousAt(nowMs);
-    return previous.isPresent()
-        ? new Secrets(current, previous, nowMs + ttlMs)
-        : invalid("previous_secret_ttl_ms", "does not apply, because no previous secret is valid");
+    if (previous.isEmpty()) {
+      throw invalid(
+          "previous_secret_ttl_ms", "does not apply, because no previous secret is valid");
+    }
+    return new Secrets(current, previous, nowMs + ttlMs);
   }
 
-  private static <T> T invalid(String field, String rule) {
-    throw ServiceError.invalid(field, "\"" + field + "\" " + rule).exception();
+  private static ServiceException invalid(String field, String rule) {
+    return ServiceError.invalid(field, "\"" + field + "\" " + rule).exception();
   }
 
   /** Omits the secret. */

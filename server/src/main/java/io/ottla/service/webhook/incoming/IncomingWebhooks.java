@@ -10,7 +10,6 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Permissions;
@@ -25,7 +24,6 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -66,13 +64,9 @@ public final class IncomingWebhooks {
   public List<WebhookRef> list(Permissions permissions, Optional<String> clusterName) {
     var authorized =
         new AuthorizedTopicResolver(resolver, new AuthorizationContext(permissions, DESCRIBE));
-    ServiceResult<List<ServingCluster>> clusters =
-        clusterName.isEmpty()
-            ? ServiceResult.ok(authorized.clusters())
-            : ServiceResult.of(() -> authorized.cluster(clusterName))
-                .map(cluster -> List.of(cluster));
-    List<ServingCluster> found = clusters.orThrow();
-    return found.stream()
+    List<ServingCluster> clusters =
+        clusterName.isEmpty() ? authorized.clusters() : List.of(authorized.cluster(clusterName));
+    return clusters.stream()
         .flatMap(IncomingWebhooks::webhooksOf)
         .filter(ref -> isVisible(permissions, ref))
         .toList();
@@ -96,14 +90,23 @@ public final class IncomingWebhooks {
   public WebhookRef find(Permissions permissions, Optional<String> clusterName, String name) {
     var authorized =
         new AuthorizedTopicResolver(resolver, new AuthorizationContext(permissions, DESCRIBE));
-    return switch (ServiceResult.of(() -> authorized.cluster(clusterName))) {
-      case ServiceResult.Ok<ServingCluster>(ServingCluster cluster) ->
-          find(permissions, cluster, name);
-      case ServiceResult.Rejected<ServingCluster>(ServiceError error) ->
-          error.code().retriable() || error.code() == ErrorCode.CLUSTER_DAMAGED
-              ? notReady()
-              : notFound(name);
-    };
+    ServingCluster cluster;
+    try {
+      cluster = authorized.cluster(clusterName);
+    } catch (ServiceException e) {
+      throw e.code().retriable() || e.code() == ErrorCode.CLUSTER_DAMAGED
+          ? notReady()
+          : notFound(name);
+    }
+    Function<ClusterView, Optional<WebhookRef>> lookup =
+        view ->
+            view.incomingWebhook(name)
+                .map(webhook -> new WebhookRef(cluster, webhook))
+                .filter(ref -> isVisible(permissions, ref));
+    if (!cluster.canResolve(view -> lookup.apply(view).isPresent())) {
+      throw notReady();
+    }
+    return lookup.apply(cluster.view()).orElseThrow(() -> notFound(name));
   }
 
   /**
@@ -121,56 +124,30 @@ public final class IncomingWebhooks {
             throw new ServiceException(
                 ErrorCode.NO_LEADER, "this node cannot confirm that the secret is still valid");
           }
-          return cluster
-              .view()
-              .incomingWebhook(name)
-              .map(webhook -> ServiceResult.ok(new WebhookRef(cluster, webhook)))
-              .orElseGet(() -> ServiceResult.of(() -> notFound(name)))
-              .orThrow();
+          return new WebhookRef(
+              cluster, cluster.view().incomingWebhook(name).orElseThrow(() -> notFound(name)));
         });
   }
 
-  private static WebhookRef find(Permissions permissions, ServingCluster cluster, String name) {
-    Function<ClusterView, Optional<WebhookRef>> lookup =
-        view ->
-            view.incomingWebhook(name)
-                .map(webhook -> new WebhookRef(cluster, webhook))
-                .filter(ref -> isVisible(permissions, ref));
-    if (cluster.canResolve(view -> lookup.apply(view).isPresent())) {
-      return lookup
-          .apply(cluster.view())
-          .map(ServiceResult::ok)
-          .orElseGet(() -> ServiceResult.of(() -> notFound(name)))
-          .orThrow();
-    }
-    return notReady();
-  }
-
-  /** Returns the new or updated webhook that a view would have, or an error. Changes nothing. */
+  /** Validates and returns the new or updated webhook that a view would have. Changes nothing. */
   public IncomingWebhook preview(ClusterView view, String name, IncomingWebhookUpdate update) {
     Optional<IncomingWebhook> before = view.incomingWebhook(name);
-    ServiceResult<IncomingWebhook> after =
+    IncomingWebhook after =
         before.isPresent()
-            ? ServiceResult.of(() -> update.applyTo(before.get(), clock.millis()))
-            : ServiceResult.of(() -> update.create(name, clock.millis()));
-    IncomingWebhook webhook = after.orThrow();
-    return validateTopic(view, before, webhook);
-  }
-
-  private static IncomingWebhook validateTopic(
-      ClusterView view, Optional<IncomingWebhook> before, IncomingWebhook after) {
-    String name = after.topic();
-    if (Names.isInternal(name)) {
-      throw ServiceError.of(ErrorCode.INTERNAL_TOPIC, "topic " + name + " cannot be written to")
+            ? update.applyTo(before.get(), clock.millis())
+            : update.create(name, clock.millis());
+    String topic = after.topic();
+    if (Names.isInternal(topic)) {
+      throw ServiceError.of(ErrorCode.INTERNAL_TOPIC, "topic " + topic + " cannot be written to")
           .inField("topic")
           .exception();
     }
     // A secret can be revoked even while the topic is deleted.
-    boolean isUnchanged = before.isPresent() && before.get().topic().equals(name);
-    if (!isUnchanged && view.topic(name).isEmpty()) {
+    boolean isUnchanged = before.isPresent() && before.get().topic().equals(topic);
+    if (!isUnchanged && view.topic(topic).isEmpty()) {
       throw ServiceError.of(
               ErrorCode.TOPIC_NOT_FOUND,
-              "topic " + ServiceError.abbreviate(name) + " does not exist")
+              "topic " + ServiceError.abbreviate(topic) + " does not exist")
           .inField("topic")
           .exception();
     }
@@ -186,73 +163,73 @@ public final class IncomingWebhooks {
     var audit = AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_CREATE, name).in(clusterName);
     return audit.call(
         () -> {
-          ServingCluster cluster = resolver.cluster(clusterName);
-          TopicResolver.TopicRef topic =
-              resolver.topic(Optional.of(cluster.name()), update.topic().orElseThrow());
-          return create(topic.cluster(), name, update, audit.in(topic.cluster().name()));
+          Optional<String> resolvedName = Optional.of(resolver.cluster(clusterName).name());
+          ServingCluster cluster =
+              resolver.topic(resolvedName, update.topic().orElseThrow()).cluster();
+          audit.in(cluster.name());
+          while (true) {
+            ClusterView view = cluster.view();
+            if (view.incomingWebhook(name).isPresent()) {
+              throw new ServiceException(
+                  ErrorCode.INCOMING_WEBHOOK_EXISTS,
+                  "incoming webhook " + name + " already exists");
+            }
+            IncomingWebhook webhook = preview(view, name, update);
+            if (tryStore(cluster, view, webhook, audit)) {
+              return new WebhookRef(cluster, webhook);
+            }
+          }
         });
-  }
-
-  private WebhookRef create(
-      ServingCluster cluster, String name, IncomingWebhookUpdate update, AuditedOperation audit) {
-    ClusterView view = cluster.view();
-    if (view.incomingWebhook(name).isPresent()) {
-      throw new ServiceException(
-          ErrorCode.INCOMING_WEBHOOK_EXISTS, "incoming webhook " + name + " already exists");
-    }
-    IncomingWebhook webhook = preview(view, name, update);
-    return store(cluster, view, webhook, audit, () -> create(cluster, name, update, audit));
   }
 
   /** Updates a webhook. After a concurrent change, the update is applied to the new definition. */
   public WebhookRef alter(ServingCluster cluster, String name, IncomingWebhookUpdate update) {
     var audit =
         AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_ALTER, name).in(cluster.name());
-    return audit.call(() -> alter(cluster, name, update, audit));
-  }
-
-  private WebhookRef alter(
-      ServingCluster cluster, String name, IncomingWebhookUpdate update, AuditedOperation audit) {
-    ClusterView view = cluster.view();
-    if (view.incomingWebhook(name).isEmpty()) {
-      return notFound(name);
-    }
-    IncomingWebhook webhook = preview(view, name, update);
-    return store(cluster, view, webhook, audit, () -> alter(cluster, name, update, audit));
+    return audit.call(
+        () -> {
+          while (true) {
+            ClusterView view = cluster.view();
+            if (view.incomingWebhook(name).isEmpty()) {
+              throw notFound(name);
+            }
+            IncomingWebhook webhook = preview(view, name, update);
+            if (tryStore(cluster, view, webhook, audit)) {
+              return new WebhookRef(cluster, webhook);
+            }
+          }
+        });
   }
 
   /** Deletes a webhook if it exists. Its topic is not affected. */
   public void delete(ServingCluster cluster, String name) {
     var audit =
         AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_DELETE, name).in(cluster.name());
-    audit.run(() -> remove(cluster, name));
+    audit.run(
+        () -> {
+          while (!compareAndSet(cluster, cluster.view(), name, Optional.empty())) {
+            // The webhook was changed concurrently.
+          }
+        });
   }
 
-  private static void remove(ServingCluster cluster, String name) {
-    Boolean succeeded = compareAndSet(cluster, cluster.view(), name, Optional.empty());
-    if (!succeeded) {
-      remove(cluster, name);
-    }
-  }
-
-  private static WebhookRef store(
-      ServingCluster cluster,
-      ClusterView view,
-      IncomingWebhook webhook,
-      AuditedOperation audit,
-      Supplier<WebhookRef> retry) {
+  /**
+   * Adds the changes to the audit entry, and stores the webhook unless it has changed since {@code
+   * view}.
+   */
+  private static boolean tryStore(
+      ServingCluster cluster, ClusterView view, IncomingWebhook webhook, AuditedOperation audit) {
     Optional<IncomingWebhook> before = view.incomingWebhook(webhook.name());
     ResourceChange.ofIncomingWebhook(before, webhook).newValues().forEach(audit::with);
     long previousExpiresAtMs = webhook.secrets().previousExpiresAtMs();
     if (before.isPresent() && before.get().secrets().previousExpiresAtMs() != previousExpiresAtMs) {
       audit.with("previous_secret_expires_at_ms", previousExpiresAtMs);
     }
-    Boolean succeeded = compareAndSet(cluster, view, webhook.name(), Optional.of(webhook));
-    return succeeded ? new WebhookRef(cluster, webhook) : retry.get();
+    return compareAndSet(cluster, view, webhook.name(), Optional.of(webhook));
   }
 
   /** Replaces a webhook, unless it has changed since {@code view}. */
-  private static Boolean compareAndSet(
+  private static boolean compareAndSet(
       ServingCluster cluster,
       ClusterView view,
       String name,
@@ -260,17 +237,18 @@ public final class IncomingWebhooks {
     var command =
         new MetadataCommand.ReplaceIncomingWebhook(name, view.incomingWebhook(name), replacement);
     MetadataResult result = cluster.submit(command, TIMEOUT);
-    return result instanceof MetadataResult.IncomingWebhookReplaced(boolean succeeded)
-        ? succeeded
-        : notReady();
+    if (!(result instanceof MetadataResult.IncomingWebhookReplaced(boolean succeeded))) {
+      throw notReady();
+    }
+    return succeeded;
   }
 
-  private static <T> T notReady() {
-    throw new ServiceException(ErrorCode.NOT_READY, "the cluster's metadata is not available");
+  private static ServiceException notReady() {
+    return new ServiceException(ErrorCode.NOT_READY, "the cluster's metadata is not available");
   }
 
-  private static <T> T notFound(String name) {
-    throw new ServiceException(
+  private static ServiceException notFound(String name) {
+    return new ServiceException(
         ErrorCode.INCOMING_WEBHOOK_NOT_FOUND,
         "incoming webhook " + ServiceError.abbreviate(name) + " does not exist");
   }

@@ -202,9 +202,7 @@ class SignatureVerifierTest {
   }
 
   private static IncomingWebhook create(Verification method, String secret) {
-    return ServiceResult.of(() -> update(method, secret, OptionalInt.empty()).create("w", 0))
-        .toOptional()
-        .orElseThrow();
+    return update(method, secret, OptionalInt.empty()).create("w", 0);
   }
 
   private static IncomingWebhookUpdate update(
