@@ -10,8 +10,7 @@ import io.ottla.kafka.wire.Records;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.FetchBatches;
@@ -146,28 +145,27 @@ final class ShareFetch {
   /** Resolves the queue and the share session, and advances its epoch, or sets {@code error}. */
   private void findSession(@Nullable String group, @Nullable String member, int requestEpoch) {
     epoch = requestEpoch;
-    switch (ServiceResult.of(
-            () -> ShareGroups.findQueue(call, group == null ? "" : group, Action.CONSUME))
-        .then(arg0 -> ServiceResult.of(() -> arg0.requireNotWebhook()))) {
-      case ServiceResult.Rejected<ServedQueue>(ServiceError failure) ->
-          error =
-              failure.code() == ErrorCode.FORBIDDEN
-                  ? Errors.GROUP_AUTHORIZATION_FAILED
-                  : Errors.SHARE_SESSION_NOT_FOUND;
-      case ServiceResult.Ok<ServedQueue>(ServedQueue servedQueue) -> {
-        queue = servedQueue;
-        leaseId =
-            Lease.idForRequest(
-                call.permissions().owner(),
-                servedQueue.queue().id() + "/" + call.broker().brokerId() + "/" + member);
-        ShareSession found =
-            epoch == ShareSession.INITIAL_EPOCH && call.body() instanceof ShareFetchRequestData
-                ? ShareSession.open(servedQueue, leaseId, openSessions, call.client().sessions())
-                : openSessions.get(leaseId);
-        error = found == null ? Errors.SHARE_SESSION_NOT_FOUND : found.advanceEpoch(epoch);
-        session = error == Errors.NONE ? found : null;
-      }
+    try {
+      queue =
+          ShareGroups.findQueue(call, group == null ? "" : group, Action.CONSUME)
+              .requireNotWebhook();
+    } catch (ServiceException e) {
+      error =
+          e.code() == ErrorCode.FORBIDDEN
+              ? Errors.GROUP_AUTHORIZATION_FAILED
+              : Errors.SHARE_SESSION_NOT_FOUND;
+      return;
     }
+    leaseId =
+        Lease.idForRequest(
+            call.permissions().owner(),
+            queue.queue().id() + "/" + call.broker().brokerId() + "/" + member);
+    ShareSession found =
+        epoch == ShareSession.INITIAL_EPOCH && call.body() instanceof ShareFetchRequestData
+            ? ShareSession.open(queue, leaseId, openSessions, call.client().sessions())
+            : openSessions.get(leaseId);
+    error = found == null ? Errors.SHARE_SESSION_NOT_FOUND : found.advanceEpoch(epoch);
+    session = error == Errors.NONE ? found : null;
   }
 
   /** Collects the acknowledgements of a ShareFetch, and applies its changes to the session. */
@@ -309,9 +307,7 @@ final class ShareFetch {
     for (QueuePartition partition : served.partitions()) {
       List<Ack> partitionAcks = acks.getOrDefault(partition.id(), List.of());
       if (!partitionAcks.isEmpty()) {
-        var _ =
-            ServiceResult.of(
-                () -> partition.ack(partitionAcks)); // On failure, the records are redelivered.
+        partition.tryAck(partitionAcks);
       }
     }
   }

@@ -13,7 +13,6 @@ import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
@@ -33,7 +32,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
@@ -88,7 +86,7 @@ public final class ShareGroups {
   }
 
   /**
-   * Returns the queue service for the principal, or an error if this broker is not the group's
+   * Returns the queue service for the principal. Fails if this broker is not the group's
    * coordinator.
    */
   static Queues queuesIfCoordinator(Call<?> call, String group, Action action) {
@@ -99,20 +97,10 @@ public final class ShareGroups {
     return call.services().queues(call.permissions(), action);
   }
 
-  /**
-   * Returns the result's value, or passes its error to the given response setters and returns
-   * empty.
-   */
-  static <T> Optional<T> valueOrSetError(
-      ServiceResult<T> result, Consumer<Short> setCode, Consumer<String> setMessage) {
-    if (result instanceof ServiceResult.Rejected<T>(ServiceError error)) {
-      boolean isTopicDenied = error.code() == ErrorCode.FORBIDDEN && error.isInField("topic");
-      setCode.accept(
-          (isTopicDenied ? Errors.TOPIC_AUTHORIZATION_FAILED : GroupErrors.of(error.code()))
-              .code());
-      setMessage.accept(error.detail());
-    }
-    return result instanceof ServiceResult.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
+  /** Returns the Kafka error code for a rejected request of a share group. */
+  static short errorCodeOf(ServiceException e) {
+    boolean isTopicDenied = e.code() == ErrorCode.FORBIDDEN && e.error().isInField("topic");
+    return (isTopicDenied ? Errors.TOPIC_AUTHORIZATION_FAILED : GroupErrors.of(e.code())).code();
   }
 
   private static Response heartbeat(Call<ShareGroupHeartbeatRequestData> call) {
@@ -122,12 +110,13 @@ public final class ShareGroups {
             .setMemberId(request.memberId())
             .setHeartbeatIntervalMs(HEARTBEAT_INTERVAL_MS);
     var assignment = new ShareGroupHeartbeatResponseData.Assignment();
-    var result =
-        ServiceResult.of(() -> queuesIfCoordinator(call, request.groupId(), Action.CONSUME))
-            .then(queues -> ServiceResult.of(() -> updateMembership(call, queues)));
-    for (Topic topic :
-        valueOrSetError(result, response::setErrorCode, response::setErrorMessage)
-            .orElse(List.of())) {
+    List<Topic> topics = List.of();
+    try {
+      topics = updateMembership(call);
+    } catch (ServiceException e) {
+      response.setErrorCode(errorCodeOf(e)).setErrorMessage(e.error().detail());
+    }
+    for (Topic topic : topics) {
       assignment
           .topicPartitions()
           .add(
@@ -144,11 +133,11 @@ public final class ShareGroups {
    * Registers or removes a member, and adds its subscribed topics to the queue. Returns the
    * subscribed topics that exist.
    */
-  private static List<Topic> updateMembership(
-      Call<ShareGroupHeartbeatRequestData> call, Queues queues) {
+  private static List<Topic> updateMembership(Call<ShareGroupHeartbeatRequestData> call) {
     ServingCluster cluster = call.broker().cluster();
     ShareMembers members = call.services().shareMembers();
     String group = call.body().groupId();
+    Queues queues = queuesIfCoordinator(call, group, Action.CONSUME);
     Owner owner = call.permissions().owner();
     String memberId = call.body().memberId();
     if (call.body().memberEpoch() < 0) {
@@ -169,7 +158,6 @@ public final class ShareGroups {
             .flatMap(name -> cluster.view().topic(name).stream())
             .toList();
     String host = call.client().address().toString();
-
     queues.createOrUpdate(cluster, group, topicNames, queue -> queue);
     members.put(
         cluster,
@@ -191,11 +179,12 @@ public final class ShareGroups {
     for (String name : new LinkedHashSet<>(call.body().groupIds())) {
       call.budget().step();
       DescribedGroup group = new DescribedGroup().setGroupId(name);
-      var result =
-          ServiceResult.of(() -> queuesIfCoordinator(call, name, Action.DESCRIBE))
-              .then(queues -> ServiceResult.of(() -> queues.find(call.broker().cluster(), name)));
-      valueOrSetError(result, group::setErrorCode, group::setErrorMessage)
-          .ifPresent(queue -> describeGroup(group, call, queue));
+      try {
+        Queues queues = queuesIfCoordinator(call, name, Action.DESCRIBE);
+        describeGroup(group, call, queues.find(call.broker().cluster(), name));
+      } catch (ServiceException e) {
+        group.setErrorCode(errorCodeOf(e)).setErrorMessage(e.error().detail());
+      }
       response.groups().add(group);
     }
     return new Response.Ready(new ShareGroupDescribeResponse(response));
@@ -256,7 +245,8 @@ public final class ShareGroups {
         GroupOperations.of(call.broker(), call.client(), group.groupId(), includeOperations);
     if (includeOperations
         && ServiceResult.of(() -> findQueue(call, group.groupId(), Action.MANAGE_QUEUE))
-            instanceof ServiceResult.Ok) {
+            .toOptional()
+            .isPresent()) {
       operations |= GroupOperations.DELETE;
     }
     group

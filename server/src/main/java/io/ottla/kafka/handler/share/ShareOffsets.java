@@ -1,7 +1,7 @@
 package io.ottla.kafka.handler.share;
 
+import static io.ottla.kafka.handler.share.ShareGroups.errorCodeOf;
 import static io.ottla.kafka.handler.share.ShareGroups.queuesIfCoordinator;
-import static io.ottla.kafka.handler.share.ShareGroups.valueOrSetError;
 import static io.ottla.kafka.handler.topic.Administration.toKafkaUuid;
 
 import io.ottla.cluster.api.QueueQuery;
@@ -10,14 +10,14 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.queue.ShareMembers;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -26,7 +26,6 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -61,22 +60,16 @@ final class ShareOffsets {
         continue;
       }
       call.budget().step();
-      var lookup =
-          ServiceResult.of(() -> queuesIfCoordinator(call, requested.groupId(), Action.DESCRIBE))
-              .then(
-                  queues ->
-                      ServiceResult.of(
-                          () -> queues.find(call.broker().cluster(), requested.groupId())))
-              .then(arg0 -> ServiceResult.of(() -> arg0.awaitReady()));
-      valueOrSetError(lookup, group::setErrorCode, group::setErrorMessage)
-          .ifPresent(
-              queue -> {
-                ServedQueue selected = queue.filtered(selection(requested));
-                queue
-                    .topics()
-                    .forEach(
-                        topic -> group.topics().add(describeTopic(topic, selected, call.budget())));
-              });
+      try {
+        Queues queues = queuesIfCoordinator(call, requested.groupId(), Action.DESCRIBE);
+        ServedQueue queue = queues.find(call.broker().cluster(), requested.groupId()).awaitReady();
+        ServedQueue selected = queue.filtered(selection(requested));
+        for (Topic topic : queue.topics()) {
+          group.topics().add(describeTopic(topic, selected, call.budget()));
+        }
+      } catch (ServiceException e) {
+        group.setErrorCode(errorCodeOf(e)).setErrorMessage(e.error().detail());
+      }
     }
     var response =
         new DescribeShareGroupOffsetsResponseData().setGroups(List.copyOf(groups.values()));
@@ -119,17 +112,13 @@ final class ShareOffsets {
 
   static Response alter(Call<AlterShareGroupOffsetsRequestData> call) {
     var response = new AlterShareGroupOffsetsResponseData();
-    String group = call.body().groupId();
-    List<String> topicNames =
-        call.body().topics().stream().map(topic -> topic.topicName()).toList();
-    var lookup =
-        ServiceResult.of(() -> queuesIfCoordinator(call, group, Action.MANAGE_QUEUE))
-            .then(
-                queues ->
-                    ServiceResult.of(() -> addTopicsIfNoMembers(call, queues, group, topicNames)))
-            .then(arg1 -> ServiceResult.of(() -> arg1.awaitReady()));
-    Optional<ServedQueue> queue =
-        valueOrSetError(lookup, response::setErrorCode, response::setErrorMessage);
+    ServedQueue queue;
+    try {
+      queue = addTopicsIfNoMembers(call).awaitReady();
+    } catch (ServiceException e) {
+      response.setErrorCode(errorCodeOf(e)).setErrorMessage(e.error().detail());
+      return new Response.Ready(new AlterShareGroupOffsetsResponse(response));
+    }
     Set<QueueKey> seen = new HashSet<>();
     for (var topic : call.body().topics()) {
       var topicResult = new AlterShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
@@ -137,9 +126,7 @@ final class ShareOffsets {
         call.budget().step();
         ApiError error =
             queue
-                .flatMap(
-                    servedQueue ->
-                        servedQueue.partition(topic.topicName(), requested.partitionIndex()))
+                .partition(topic.topicName(), requested.partitionIndex())
                 .map(
                     partition ->
                         seen.add(partition.key())
@@ -152,22 +139,25 @@ final class ShareOffsets {
                 .setErrorMessage(error.message());
         topicResult.partitions().add(result.setPartitionIndex(requested.partitionIndex()));
       }
-      queue.ifPresent(_ -> response.responses().add(topicResult));
+      response.responses().add(topicResult);
     }
     return new Response.Ready(new AlterShareGroupOffsetsResponse(response));
   }
 
   private static ApiError reset(QueuePartition partition, long offset) {
-    return ServiceResult.ofVoid(() -> partition.reset(offset))
-            instanceof ServiceResult.Rejected<?>(ServiceError error)
-        ? new ApiError(
-            error.code().retriable() ? Errors.REQUEST_TIMED_OUT : ErrorCodes.of(error.code()),
-            error.detail())
-        : ApiError.NONE;
+    try {
+      partition.reset(offset);
+      return ApiError.NONE;
+    } catch (ServiceException e) {
+      Errors error = e.code().retriable() ? Errors.REQUEST_TIMED_OUT : ErrorCodes.of(e.code());
+      return new ApiError(error, e.error().detail());
+    }
   }
 
-  private static ServedQueue addTopicsIfNoMembers(
-      Call<?> call, Queues queues, String group, List<String> topics) {
+  private static ServedQueue addTopicsIfNoMembers(Call<AlterShareGroupOffsetsRequestData> call) {
+    String group = call.body().groupId();
+    List<String> topics = call.body().topics().stream().map(topic -> topic.topicName()).toList();
+    Queues queues = queuesIfCoordinator(call, group, Action.MANAGE_QUEUE);
     ServingCluster cluster = call.broker().cluster();
     ServedQueue queue = queues.createOrUpdate(cluster, group, List.of(), unchanged -> unchanged);
     queue
@@ -190,27 +180,21 @@ final class ShareOffsets {
         current ->
             current.with(
                 current.sources().stream().filter(s -> !removed.contains(s.topic())).toList());
-    var result =
-        ServiceResult.of(() -> queuesIfCoordinator(call, group, Action.MANAGE_QUEUE))
-            .then(
-                queues ->
-                    ServiceResult.of(() -> alterIfNoMembers(call, queues, group, removeTopics)));
-    if (valueOrSetError(result, response::setErrorCode, response::setErrorMessage).isPresent()) {
+    ServingCluster cluster = call.broker().cluster();
+    try {
+      Queues queues = queuesIfCoordinator(call, group, Action.MANAGE_QUEUE);
+      ShareMembers members = call.services().shareMembers();
+      ServedQueue queue =
+          AuditedOperation.begin(OperationType.QUEUE_ALTER, group)
+              .in(cluster.name())
+              .precheck(() -> members.requireNoMembers(queues.find(cluster, group)));
+      queues.alter(queue, removeTopics);
       for (String name : topicNames) {
         response.responses().add(new DeleteShareGroupOffsetsResponseTopic().setTopicName(name));
       }
+    } catch (ServiceException e) {
+      response.setErrorCode(errorCodeOf(e)).setErrorMessage(e.error().detail());
     }
     return new Response.Ready(new DeleteShareGroupOffsetsResponse(response));
-  }
-
-  private static ServedQueue alterIfNoMembers(
-      Call<?> call, Queues queues, String group, UnaryOperator<Queue> change) {
-    ServingCluster cluster = call.broker().cluster();
-    ServedQueue queue =
-        AuditedOperation.begin(OperationType.QUEUE_ALTER, group)
-            .in(cluster.name())
-            .precheck(
-                () -> call.services().shareMembers().requireNoMembers(queues.find(cluster, group)));
-    return queues.alter(queue, change);
   }
 }

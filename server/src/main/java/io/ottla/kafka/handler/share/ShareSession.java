@@ -1,7 +1,6 @@
 package io.ottla.kafka.handler.share;
 
 import io.ottla.kafka.request.Client.ConnectionSession;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.partition.PartitionId;
@@ -186,9 +185,7 @@ final class ShareSession implements ConnectionSession {
     for (QueuePartition partition :
         queue.refresh().map(ServedQueue::partitions).orElse(List.of())) {
       if (partition.hasLeasedEvents(leaseId)) {
-        var _ =
-            ServiceResult.of(
-                () -> partition.ack(List.of(releaseAll))); // on failure, lease expiry releases them
+        partition.tryAck(List.of(releaseAll));
       }
     }
   }
