@@ -40,8 +40,8 @@ public final class BackupNames {
   private BackupNames() {}
 
   /**
-   * Returns an error if the bucket is known to have a live backup of a cluster with this name, or
-   * if it is a directory that may not be mounted.
+   * Rejects a name if the bucket is known to have a live backup of a cluster with that name, or if
+   * it is a directory that may not be mounted.
    */
   public static void checkUnused(ObjectStore bucket, String name) {
     String detail =
@@ -65,12 +65,9 @@ public final class BackupNames {
 
   private static void checkNoLiveBackup(ObjectStore bucket, String name, ServiceError error) {
     try {
-      boolean exists =
-          start(() -> hasBackup(bucket, name::equals, RestorePoint::isLive), TIMEOUT).join();
-      if (exists) {
+      if (start(() -> hasBackup(bucket, name::equals, RestorePoint::isLive), TIMEOUT).join()) {
         throw error.exception();
       }
-
     } catch (CompletionException e) {
       LOG.debug("the bucket is unavailable", e);
       checkInitialized(e);
@@ -78,15 +75,14 @@ public final class BackupNames {
   }
 
   /**
-   * Returns an error unless the bucket is known to have no backup at all, not even a one-off copy.
-   * Its clients may still run, and an empty cluster that was created for them would accept their
-   * writes and prevent the restore.
+   * Throws {@code NOT_READY} unless the bucket is known to have no backup at all, not even a
+   * one-off copy. Its clients may still run, and an empty cluster that was created for them would
+   * accept their writes and prevent the restore.
    */
   public static void checkNothingToRestore(Bucket bucket) {
     String obstacle;
     try {
       if (!start(() -> hasClusterToRestore(bucket), DEFAULT_CLUSTER_TIMEOUT).join()) {
-
         return;
       }
       obstacle = "bucket " + bucket.location() + HAS_BACKUP;

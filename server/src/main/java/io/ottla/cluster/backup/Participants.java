@@ -14,8 +14,7 @@ import io.ottla.cluster.backup.BackupRequest.Outcome;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.cluster.backup.BackupRequest.RepairOffloaded;
 import io.ottla.cluster.backup.BackupRequest.RepairedObjects;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.bucket.NoSuchObjectException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -43,12 +42,11 @@ record Participants(BackupHost host, BackupParticipant local) {
   <R extends Record, Q extends Record & BackupRequest<R>> R call(int node, Q request)
       throws IOException {
     if (node != LOCAL) {
-      ServiceResult<R> result = ServiceResult.of(() -> host.peers().call(node, request));
-      return switch (result) {
-        case ServiceResult.Ok<R>(R response) -> response;
-        case ServiceResult.Rejected<R>(ServiceError error) ->
-            throw BackupException.retriable(error.detail());
-      };
+      try {
+        return host.peers().call(node, request);
+      } catch (ServiceException e) {
+        throw BackupException.retriable(e.error().detail());
+      }
     }
     try {
       return request.execute(local);

@@ -9,6 +9,7 @@ import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.ObjectStore;
@@ -35,8 +36,8 @@ public final class BackupCopier {
    * that it copies. The target may already have earlier copies. See {@link SelectedBackup#use} for
    * {@code cluster} and {@code at}.
    *
-   * <p>A damaged segment is copied as it is. The copy then gets its restore point, but the result
-   * is {@code DAMAGED_BACKUP}.
+   * <p>A damaged segment is copied as it is. The copy then gets its restore point, but the call
+   * fails with {@code DAMAGED_BACKUP}.
    *
    * @param onDamaged receives the key of each damaged object, on several threads
    */
@@ -81,7 +82,7 @@ public final class BackupCopier {
                   && newest.get().timeMs() == restorePoint.timeMs()
                   && newest.get().groups().equals(restorePoint.groups());
           if (!isRepeated && !target.commitFirst(restorePoint)) {
-            throw new RestoreRejectedException(
+            throw new ServiceException(
                 ErrorCode.BACKUP_RUNNING,
                 "another process has written to " + to.location() + " during the copy");
           }
@@ -116,7 +117,7 @@ public final class BackupCopier {
   }
 
   /** Reads the copy as a restore would, to list the events that it lacks. */
-  private static RestoreRejectedException incomplete(
+  private static ServiceException incomplete(
       ClusterArchive copy, int damagedCount, RestoreProgress progress) {
     String lost =
         ServiceResult.of(
@@ -130,7 +131,7 @@ public final class BackupCopier {
             .filter(ranges -> !ranges.isEmpty())
             .map(ranges -> "It lacks " + EventRange.describe(ranges) + ". ")
             .orElse("");
-    return new RestoreRejectedException(
+    return new ServiceException(
         ErrorCode.DAMAGED_BACKUP,
         "the copy in %s is written, but incomplete (damaged objects: %s). %sRestore it with --accept-loss"
             .formatted(copy.store().location(), damagedCount, lost));
@@ -140,17 +141,16 @@ public final class BackupCopier {
    * A copy must neither fence a server nor break the order of times, which selects restore points.
    */
   private static void requireEarlierCopy(
-      ClusterArchive target, RestorePoint newest, RestorePoint copied)
-      throws RestoreRejectedException {
+      ClusterArchive target, RestorePoint newest, RestorePoint copied) {
     if (newest.kind() != RestorePoint.Kind.STANDALONE || newest.timeMs() > copied.timeMs()) {
-      throw new RestoreRejectedException(
-          ServiceError.invalid(
+      throw ServiceError.invalid(
               "to",
               "%s has a %s backup of cluster %s: copy to another location"
                   .formatted(
                       target.store().location(),
                       newest.kind() == RestorePoint.Kind.STANDALONE ? "later" : "continuous",
-                      target.name())));
+                      target.name()))
+          .exception();
     }
   }
 }

@@ -6,6 +6,7 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.log.LogRepair;
@@ -75,7 +76,7 @@ public final class BackupVerifier {
     for (PartitionReplica partition : partitions) {
       LogRepair.ScrubResult result = partition.repair().scrub(Optional.empty(), Long.MAX_VALUE);
       if (result.corruptCount() > 0) {
-        throw new RestoreRejectedException(
+        throw new ServiceException(
             ErrorCode.DAMAGED_BACKUP,
             "partition %s of topic %s has batches that were corrupt when they were backed up"
                 .formatted(partition.partition(), partition.topicName()));

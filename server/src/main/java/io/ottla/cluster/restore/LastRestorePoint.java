@@ -4,6 +4,7 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicDeletion;
@@ -61,8 +62,8 @@ public final class LastRestorePoint {
    *
    * @param names at least one name or {@link Topic#uniqueName}
    * @param local the current metadata of the backup's cluster, if this deployment has it
-   * @throws RestoreRejectedException if a name means no topic or several, or if the last restore
-   *     points differ, so that one topic would lose its later events
+   * @throws ServiceException if a name means no topic or several, or if the last restore points
+   *     differ, so that one topic would lose its later events
    */
   public static <T> T use(
       SelectedBackup newest,
@@ -77,12 +78,12 @@ public final class LastRestorePoint {
     long number = find(names.getFirst());
     for (String name : names.subList(1, names.size())) {
       if (find(name) != number) {
-        throw new RestoreRejectedException(
-            ServiceError.invalid(
+        throw ServiceError.invalid(
                 "topics",
                 ("topics %s and %s have different last restore points: restore them separately,"
                         + " or select one with \"at\"")
-                    .formatted(names.getFirst(), name)));
+                    .formatted(names.getFirst(), name))
+            .exception();
       }
     }
     return number;
@@ -102,24 +103,24 @@ public final class LastRestorePoint {
       }
     }
     if (candidates.isEmpty()) {
-      throw new RestoreRejectedException(
-          ServiceError.of(
-                  ErrorCode.TOPIC_NOT_FOUND,
-                  ("the backup of cluster %s has no topic %s, neither in its newest restore point"
-                          + " nor before a recorded deletion")
-                      .formatted(archive.name(), ServiceError.abbreviate(name)))
-              .inField("topics"));
+      throw ServiceError.of(
+              ErrorCode.TOPIC_NOT_FOUND,
+              ("the backup of cluster %s has no topic %s, neither in its newest restore point"
+                      + " nor before a recorded deletion")
+                  .formatted(archive.name(), ServiceError.abbreviate(name)))
+          .inField("topics")
+          .exception();
     }
     if (candidates.size() > 1) {
-      throw new RestoreRejectedException(
-          ServiceError.invalid(
+      throw ServiceError.invalid(
               "topics",
               "several topics have had the name %s, so specify one, such as: %s"
                   .formatted(
                       name,
                       candidates.stream()
                           .map(Candidate::description)
-                          .collect(Collectors.joining(", ")))));
+                          .collect(Collectors.joining(", "))))
+          .exception();
     }
     return candidates.getFirst().number();
   }

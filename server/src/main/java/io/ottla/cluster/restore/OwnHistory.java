@@ -4,6 +4,7 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestoreChain;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -71,8 +72,8 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
     }
   }
 
-  private RestoreRejectedException rejection(Optional<RestorePoint> earlier) {
-    return new RestoreRejectedException(
+  private ServiceException rejection(Optional<RestorePoint> earlier) {
+    return new ServiceException(
         ErrorCode.BACKUP_FENCED,
         "the restore point is not from the history of cluster %s, but from another server's: "
                 .formatted(identity.name())

@@ -14,6 +14,7 @@ import io.ottla.platform.codec.CorruptEntryException;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.Entry;
 import io.ottla.state.datagroup.CheckpointedLog;
@@ -158,6 +159,8 @@ final class Replay implements AutoCloseable {
       }
     } catch (UncheckedIOException e) {
       throw e.getCause();
+    } catch (ServiceException e) {
+      throw e; // The memory limit, which is no sign of damage.
     } catch (RuntimeException e) {
       // A state machine trusts its leader, so a forged entry can break any of its invariants.
       throw invalidState(group, e);
@@ -173,16 +176,13 @@ final class Replay implements AutoCloseable {
     }
   }
 
-  private static IOException invalidState(int group, RuntimeException cause) {
-    var rejected =
-        new RestoreRejectedException(
-            ErrorCode.DAMAGED_BACKUP,
-            "the backup of group %s is invalid: %s".formatted(group, cause.getMessage()));
-    rejected.initCause(cause);
-    return rejected;
+  private static ServiceException invalidState(int group, RuntimeException cause) {
+    return new ServiceException(
+        ErrorCode.DAMAGED_BACKUP,
+        "the backup of group %s is invalid: %s".formatted(group, cause.getMessage()));
   }
 
-  private void requireMemory() throws RestoreRejectedException {
+  private void requireMemory() {
     memory.measure(dataGroups.values());
   }
 

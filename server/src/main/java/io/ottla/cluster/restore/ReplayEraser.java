@@ -1,6 +1,7 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.ErasurePlanner;
@@ -159,7 +160,7 @@ final class ReplayEraser {
   private Map<UUID, ErasureProgress> skip(List<Target> targets, ErasurePlanner.Run run)
       throws IOException {
     if (mustFinish) {
-      throw new RestoreRejectedException(
+      throw new ServiceException(
           ErrorCode.RESTORE_FAILED,
           "cannot repeat an erasure in partition %d of topic %s at offset %d"
               .formatted(replica.partition(), replica.topicName(), run.firstOffset()));

@@ -2,6 +2,7 @@ package io.ottla.cluster.restore;
 
 import io.ottla.platform.memory.HeapLimit;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.limit.StateUsage;
 import java.io.IOException;
@@ -57,7 +58,7 @@ final class ReplayMemory {
   }
 
   /** Checks the size of the state, which then replaces the charges so far. */
-  void measure(Collection<DataGroupStateMachine> groups) throws RestoreRejectedException {
+  void measure(Collection<DataGroupStateMachine> groups) {
     long stateBytes = 0;
     long heapBytes = 0;
     long largestKindBytes = 0;
@@ -79,8 +80,8 @@ final class ReplayMemory {
     remaining = new HeapLimit(maxHeapBytes - heapBytes);
   }
 
-  private static RestoreRejectedException exceeded(long limitBytes) {
-    return new RestoreRejectedException(
+  private static ServiceException exceeded(long limitBytes) {
+    return new ServiceException(
         ErrorCode.RESTORE_FAILED,
         "the state in the backup needs more than the %s MiB of memory that are available:"
                 .formatted(limitBytes >> 20)

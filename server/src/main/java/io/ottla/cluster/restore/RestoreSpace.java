@@ -68,7 +68,7 @@ public final class RestoreSpace {
   void require() throws IOException {
     Optional<String> shortage = findShortage();
     if (shortage.isPresent()) {
-      throw new RestoreRejectedException(ServiceError.diskFull(shortage.get()));
+      throw ServiceError.diskFull(shortage.get()).exception();
     }
   }
 }

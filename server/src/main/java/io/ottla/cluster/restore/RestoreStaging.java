@@ -12,6 +12,7 @@ import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketUrl;
@@ -129,8 +130,8 @@ public final class RestoreStaging implements AutoCloseable {
   }
 
   /** Returns this node's bucket. */
-  public Bucket bucket() throws RestoreRejectedException {
-    return bucket.orElseThrow(() -> new RestoreRejectedException(NO_BUCKET));
+  public Bucket bucket() {
+    return bucket.orElseThrow(NO_BUCKET::exception);
   }
 
   /**
@@ -335,7 +336,7 @@ public final class RestoreStaging implements AutoCloseable {
     }
 
     private void run(StageRestore request) {
-      IOException failure = new InterruptedIOException("the restore was cancelled");
+      var failure = StagingFailure.of(new InterruptedIOException("the restore was cancelled"));
       boolean isComplete = false;
       try {
         write(request);
@@ -343,20 +344,21 @@ public final class RestoreStaging implements AutoCloseable {
         isComplete = publishUnlessStopped();
       } catch (CancellationException e) {
         LOG.info("restore cancelled: cluster={}", request.identity().name());
+      } catch (ServiceException e) {
+        failure = StagingFailure.of(e.error());
       } catch (IOException e) {
-        failure = e;
+        failure = StagingFailure.of(e);
       } catch (RuntimeException e) {
         LOG.error("replay failed: cluster={}", request.identity().name(), e);
-        failure = new IOException(e);
+        failure = StagingFailure.of(new IOException(e));
       } finally {
-        var outcome = StagingFailure.of(failure);
         if (!isComplete) {
           status = new StagingStatus("deleting temporary files", 0, 0, false, Optional.empty());
           deleteFiles(clusterId);
-          endRestore(Optional.of(outcome.code()));
+          endRestore(Optional.of(failure.code()));
         }
         // While the directories are complete, requests do not read this status.
-        status = new StagingStatus("", 0, 0, false, Optional.of(outcome));
+        status = new StagingStatus("", 0, 0, false, Optional.of(failure));
         ended.countDown();
       }
     }
@@ -381,7 +383,7 @@ public final class RestoreStaging implements AutoCloseable {
             new RetryingStore(external == null ? bucket() : external, () -> isStopped);
         var archive = new ClusterArchive(store, request.identity().name(), request.archiveId());
         if (archive.newestNumber() < request.restorePoint()) {
-          throw new RestoreRejectedException(
+          throw new ServiceException(
               ErrorCode.BACKUP_NOT_FOUND,
               store.location() + " does not have the backup: all nodes must see the same store");
         }

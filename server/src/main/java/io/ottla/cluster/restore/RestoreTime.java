@@ -1,7 +1,6 @@
 package io.ottla.cluster.restore;
 
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -15,17 +14,16 @@ public final class RestoreTime {
   private RestoreTime() {}
 
   /**
-   * Returns an error for a time in the future. It usually has the wrong zone offset, and would
-   * select the newest restore point, including the change that the restore is meant to undo.
+   * Rejects a time in the future. It usually has the wrong zone offset, and would select the newest
+   * restore point, including the change that the restore is meant to undo.
    */
   public static void check(Optional<Instant> at, Instant now) {
-    ServiceResult.throwIfPresent(
-        at.filter(time -> time.isAfter(now.plus(MAX_CLOCK_SKEW)))
-            .map(
-                time ->
-                    ServiceError.invalid(
-                        "at",
-                        "the time %s is in the future, as it is now %s: check its zone offset"
-                            .formatted(time, now.truncatedTo(ChronoUnit.SECONDS)))));
+    if (at.isPresent() && at.get().isAfter(now.plus(MAX_CLOCK_SKEW))) {
+      throw ServiceError.invalid(
+              "at",
+              "the time %s is in the future, as it is now %s: check its zone offset"
+                  .formatted(at.get(), now.truncatedTo(ChronoUnit.SECONDS)))
+          .exception();
+    }
   }
 }

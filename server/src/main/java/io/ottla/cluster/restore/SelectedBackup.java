@@ -84,10 +84,10 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
             e.getMessage()
                 + ": "
                 + suggestEarlier(archive, newest, number, e.key())
-                + (ObjectKeys.isSegment(e.key()) ? RestoreRejectedException.ACCEPT_LOSS_HINT : ""));
+                + (ObjectKeys.isSegment(e.key()) ? RestoreErrors.ACCEPT_LOSS_HINT : ""));
       }
     } catch (IOException e) {
-      throw RestoreRejectedException.errorOf(e).exception();
+      throw RestoreErrors.of(e).exception();
     }
   }
 
@@ -103,7 +103,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
       }
     }
     if (matches.isEmpty()) {
-      throw new RestoreRejectedException(
+      throw new ServiceException(
           ErrorCode.BACKUP_NOT_FOUND,
           store.location()
               + " has no backup"
@@ -118,11 +118,11 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
       String end = newest.kind() == RestorePoint.Kind.DELETED ? "deleted at" : "until";
       descriptions.add("%s (%s %s)".formatted(archive.directory(), end, newest.time()));
     }
-    throw new RestoreRejectedException(
-        ServiceError.of(
-                ErrorCode.CLUSTER_REQUIRED,
-                "there are several backups, so specify one: " + String.join(", ", descriptions))
-            .inField("cluster"));
+    throw ServiceError.of(
+            ErrorCode.CLUSTER_REQUIRED,
+            "there are several backups, so specify one: " + String.join(", ", descriptions))
+        .inField("cluster")
+        .exception();
   }
 
   /**
@@ -159,12 +159,12 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     // If the wall clock was set back, this may find an earlier one.
     Optional<RestorePoint> found = archive.findLast(newest, point -> !point.time().isAfter(at));
     if (found.isEmpty()) {
-      throw new RestoreRejectedException(
-          ServiceError.of(
-                  ErrorCode.BACKUP_NOT_FOUND,
-                  "cluster %s has no restore point at or before %s: the oldest is from %s"
-                      .formatted(archive.name(), at, archive.oldest(newest).time()))
-              .inField("at"));
+      throw ServiceError.of(
+              ErrorCode.BACKUP_NOT_FOUND,
+              "cluster %s has no restore point at or before %s: the oldest is from %s"
+                  .formatted(archive.name(), at, archive.oldest(newest).time()))
+          .inField("at")
+          .exception();
     }
     return found.get().number();
   }
@@ -285,13 +285,13 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
   }
 
   /** Returns the cluster's identity from the result of {@link #readMetadata()}. */
-  public ClusterIdentity identityIn(ClusterView metadata) throws RestoreRejectedException {
+  public ClusterIdentity identityIn(ClusterView metadata) {
     return metadata
         .identity()
         .filter(identity -> identity.dataGroupCount() == chain.restorePoint().groups().size() - 1)
         .orElseThrow(
             () ->
-                new RestoreRejectedException(
+                new ServiceException(
                     ErrorCode.DAMAGED_BACKUP,
                     "the metadata in the backup does not match its groups"));
   }
@@ -353,8 +353,8 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
     }
   }
 
-  private RestoreRejectedException stillWritten() {
-    return new RestoreRejectedException(
+  private ServiceException stillWritten() {
+    return new ServiceException(
         ErrorCode.BACKUP_RUNNING,
         ("another server still writes the backup of cluster %s: stop it, fence it with"
                 + " \"take_over\", or leave it alone with \"drill\"")
@@ -374,7 +374,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
       RestorePoint last = overridesWriter ? newestOf(chain.archive()) : newest;
       if (last.lowWaterMark() > chain.restorePoint().number()
           || last.counters().term() >= raisedCounters().term()) {
-        throw new RestoreRejectedException(
+        throw new ServiceException(
             ErrorCode.BACKUP_RUNNING,
             "during the restore, its restore point expired or another restore took over: repeat"
                 + " it");
@@ -388,7 +388,7 @@ public record SelectedBackup(RestoreChain chain, RestorePoint newest, List<Objec
         throw stillWritten();
       }
     }
-    throw new RestoreRejectedException(
+    throw new ServiceException(
         ErrorCode.BACKUP_RUNNING,
         "another server writes restore points too quickly to be fenced: stop that server, and"
             + " repeat the restore");

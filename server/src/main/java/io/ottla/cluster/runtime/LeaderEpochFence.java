@@ -5,8 +5,8 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public final class LeaderEpochFence {
   /**
    * Blocks until each group has a leader whose term began during this call.
    *
-   * @throws RestoreRejectedException if a group takes more than a minute
+   * @throws ServiceException if a group takes more than a minute
    */
   public void raise(Cluster cluster, Collection<Integer> groups) throws IOException {
     try (Waiter waiter = LeaderRetry.registerWaiter(cluster)) {
@@ -67,8 +67,7 @@ public final class LeaderEpochFence {
   }
 
   /** Learns the current term from the leader, because this node's knowledge may be stale. */
-  private void raise(Cluster cluster, DataGroup group, Waiter waiter)
-      throws RestoreRejectedException, InterruptedException {
+  private void raise(Cluster cluster, DataGroup group, Waiter waiter) throws InterruptedException {
     long startNanos = System.nanoTime();
     long fencedTerm = NO_TERM;
     while (System.nanoTime() - startNanos < TIMEOUT.toNanos() && !deployment.isStopping()) {
@@ -81,7 +80,7 @@ public final class LeaderEpochFence {
         waiter.await(RETRY_BACKOFF.toNanos());
       }
     }
-    throw new RestoreRejectedException(
+    throw new ServiceException(
         ErrorCode.NOT_READY,
         "data group %d did not elect a leader, so nothing was restored: repeat the restore"
             .formatted(group.number()));

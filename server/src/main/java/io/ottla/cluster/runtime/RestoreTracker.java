@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.platform.concurrent.Uninterruptibles;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
@@ -132,9 +131,8 @@ public final class RestoreTracker {
     }
     boolean isStored = false;
     try {
-      ServiceResult<Done> stored = ServiceResult.ofVoid(() -> registry.recordRestore(record));
-      isStored = stored instanceof ServiceResult.Ok;
-      stored.orThrow();
+      registry.recordRestore(record);
+      isStored = true;
       return record;
     } finally {
       if (isStored) {
@@ -174,7 +172,8 @@ public final class RestoreTracker {
   private void execute(Run run, Function<Run, String> restore) {
     ServiceResult<String> outcome =
         ServiceResult.rejected(
-            ErrorCode.RESTORE_FAILED, "an internal error occurred; see the server's log");
+            ServiceError.of(
+                ErrorCode.RESTORE_FAILED, "an internal error occurred; see the server's log"));
     try {
       outcome = ServiceResult.of(() -> restore.apply(run));
     } catch (CancellationException e) {
@@ -212,28 +211,32 @@ public final class RestoreTracker {
     // A cluster that is not ready during a shutdown becomes ready after it.
     boolean isPremature =
         deployment.isStopping() && ended.isCommitted() && ended.failure().isPresent();
-    boolean isStored =
-        !isPremature
-            && ServiceResult.ofVoid(() -> registry.recordRestore(ended))
-                instanceof ServiceResult.Ok;
-    if (isStored) {
-      ended
-          .failure()
-          .ifPresent(
-              failure -> LOG.warn("restore failed: id={} reason={}", ended.id(), failure.detail()));
+    if (isPremature) {
+      return false;
     }
-    return isStored;
+    try {
+      registry.recordRestore(ended);
+    } catch (ServiceException e) {
+      return false;
+    }
+    ended
+        .failure()
+        .ifPresent(
+            failure -> LOG.warn("restore failed: id={} reason={}", ended.id(), failure.detail()));
+    return true;
   }
 
   private RestoreRecord awaitCluster(RestoreRecord committed) {
-    return switch (ServiceResult.of(
-        () -> deployment.creator().awaitReady(committed.id(), "the restored cluster"))) {
-      case ServiceResult.Ok<Cluster>(Cluster cluster) -> {
-        cluster.locator().awaitPorts();
-        yield committed.succeeded();
-      }
-      case ServiceResult.Rejected<Cluster>(ServiceError error) -> committed.failed(error);
-    };
+    try {
+      deployment
+          .creator()
+          .awaitReady(committed.id(), "the restored cluster")
+          .locator()
+          .awaitPorts();
+      return committed.succeeded();
+    } catch (ServiceException e) {
+      return committed.failed(e.error());
+    }
   }
 
   private static ServiceError interrupted() {

@@ -4,10 +4,10 @@ import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.restore.OwnHistory;
 import io.ottla.cluster.restore.RepeatedErasures;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.ClusterRestorer.RestoreOptions;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.BackupWriters;
 import io.ottla.state.metadata.RestoreLog;
 import java.io.IOException;
@@ -25,7 +25,7 @@ record Rewind(Cluster cluster) {
   private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(1);
 
   /** Throws {@code DATA_LOSS_NOT_ALLOWED} if it is already known that no undo will be possible. */
-  void requireReversible(RestoreOptions options) throws RestoreRejectedException {
+  void requireReversible(RestoreOptions options) {
     if (options.isForced()) {
       return;
     }
@@ -41,7 +41,7 @@ record Rewind(Cluster cluster) {
    * Backs up what the rewind discards, and returns the time to which another rewind undoes it.
    * Without such a time, throws {@code DATA_LOSS_NOT_ALLOWED} unless the rewind is forced.
    */
-  Optional<Instant> prepareUndo(RestoreOptions options) throws RestoreRejectedException {
+  Optional<Instant> prepareUndo(RestoreOptions options) {
     Optional<RestorePoint> last = cluster.backup().flush(FLUSH_TIMEOUT);
     if (last.isEmpty() && !options.isForced()) {
       throw irreversible("the cluster's latest changes could not be backed up");
@@ -54,18 +54,18 @@ record Rewind(Cluster cluster) {
    * Throws {@code NOT_READY} if an erasure by key has started or ended since the rewind was
    * planned.
    */
-  void requireKnown(RepeatedErasures planned, RestorePoint point) throws RestoreRejectedException {
+  void requireKnown(RepeatedErasures planned, RestorePoint point) {
     var current =
         RepeatedErasures.of(planned.restored(), point.guardedTimeMs(), List.of(cluster.view()));
     if (!planned.includes(current)) {
-      throw new RestoreRejectedException(
+      throw new ServiceException(
           ErrorCode.NOT_READY,
           "an erasure was requested or completed during the rewind: repeat the rewind");
     }
   }
 
-  private static RestoreRejectedException irreversible(String reason) {
-    return new RestoreRejectedException(
+  private static ServiceException irreversible(String reason) {
+    return new ServiceException(
         ErrorCode.DATA_LOSS_NOT_ALLOWED,
         reason + ", so this rewind could not be undone. To proceed anyway, add \"force\"");
   }
@@ -78,14 +78,16 @@ record Rewind(Cluster cluster) {
     ClusterArchive archive = backup.chain().archive();
     Optional<UUID> writer = archive.lastIntact(archive.newestNumber()).map(RestorePoint::writer);
     if (!cluster.awaitCurrentView()) {
-      throw new RestoreRejectedException(
-          cluster.staleViewError().withContext("without \"take_over\", the cluster must be ready"));
+      throw cluster
+          .staleViewError()
+          .withContext("without \"take_over\", the cluster must be ready")
+          .exception();
     }
     BackupWriters writers = cluster.view().backupWriters();
     if (writer.isPresent()
         && !writers.ids().contains(writer.get())
         && restores.findRewind(writer.get(), cluster.id()).isEmpty()) {
-      throw new RestoreRejectedException(
+      throw new ServiceException(
           ErrorCode.BACKUP_FENCED,
           "another server has taken over the backup of cluster %s: fence it with \"take_over\""
               .formatted(cluster.name()));

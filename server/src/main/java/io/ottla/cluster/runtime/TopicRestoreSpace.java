@@ -3,7 +3,6 @@ package io.ottla.cluster.runtime;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.RestoreSpace;
 import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
@@ -44,7 +43,7 @@ record TopicRestoreSpace(Deployment deployment, DeploymentConfig config) {
                                     .map(text -> "node " + node.getKey() + ": " + text))
                         .findFirst());
     if (shortage.isPresent()) {
-      throw new RestoreRejectedException(ServiceError.diskFull(shortage.get()));
+      throw ServiceError.diskFull(shortage.get()).exception();
     }
   }
 

@@ -1,5 +1,6 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -16,7 +17,6 @@ import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.directory.identity.FormatVersion;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.platform.concurrent.ParallelIo;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.DirectoryStore;
 import java.io.IOException;
@@ -108,7 +108,8 @@ class ArchiveMemoryTest {
         commitWal(number, 8_000, snapshot);
       }
 
-      assertThat(countObjects().toString()).containsPattern("restore-point/\\d+.json" + TOO_LARGE);
+      assertThat(errorOf(this::countObjects).detail())
+          .containsPattern("restore-point/\\d+.json" + TOO_LARGE);
       ParallelIo.forEach(Collections.nCopies(16, restorePoints), 16, archive::restorePoint);
 
       // The collection reads all of them, but needs none of their objects in memory.
@@ -122,14 +123,14 @@ class ArchiveMemoryTest {
         snapshots.add(upload(List.of(), segments(11_000)));
       }
       commit(2, 2, cutsAt(snapshots), List.of());
-      assertThat(countObjects().toString()).containsPattern("snapshot/\\S+" + TOO_LARGE);
+      assertThat(errorOf(this::countObjects).detail()).containsPattern("snapshot/\\S+" + TOO_LARGE);
 
       RestorePoint newest = commit(3, 2, cutsAt(snapshots.subList(0, 2)), List.of());
       assertThatThrownBy(() -> collect(newest)).hasMessageContainingAll("snapshot/", TOO_LARGE);
 
       // Failures and successes both release their memory.
       for (int i = 0; i < 3; i++) {
-        assertThat(countObjects().toOptional()).contains(2 * 11_002);
+        assertThat(countObjects()).isEqualTo(2 * 11_002);
       }
     }
 
@@ -166,22 +167,15 @@ class ArchiveMemoryTest {
       RestorePoint newest = commit(2, 2, archive.restorePoint(1).groups(), List.of());
 
       var missing =
-          ServiceResult.of(
-              () ->
-                  SelectedBackup.use(
-                      archive.store(), Optional.empty(), Optional.empty(), _ -> collect(newest)));
+          SelectedBackup.use(
+              archive.store(), Optional.empty(), Optional.empty(), _ -> collect(newest));
 
-      assertThat(missing).isEqualTo(ServiceResult.ok(112_001));
+      assertThat(missing).isEqualTo(112_001);
     }
 
-    private ServiceResult<Integer> countObjects() {
-      return ServiceResult.of(
-          () ->
-              SelectedBackup.use(
-                  archive.store(),
-                  Optional.empty(),
-                  Optional.empty(),
-                  backup -> backup.objects().size()));
+    private int countObjects() {
+      return SelectedBackup.use(
+          archive.store(), Optional.empty(), Optional.empty(), backup -> backup.objects().size());
     }
 
     /** Returns the number of missing objects. Only restore points and snapshots exist here. */

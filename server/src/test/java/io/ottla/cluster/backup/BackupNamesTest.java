@@ -1,8 +1,11 @@
 package io.ottla.cluster.backup;
 
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.bucket.Bucket;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.FaultyStore;
@@ -19,21 +22,19 @@ class BackupNamesTest {
     FaultyStore store = new FaultyStore(new MemoryStore());
     store.inject(FaultyStore.Fault.UNAVAILABLE);
 
-    assertThat(
-            ServiceResult.errorOf(() -> BackupNames.checkNothingToRestore(new Bucket(store)))
-                .orElseThrow()
-                .detail())
+    assertThat(errorOf(() -> BackupNames.checkNothingToRestore(new Bucket(store))).detail())
         .contains("may have a backup");
-    assertThat(ServiceResult.errorOf(() -> BackupNames.checkUnused(store, "main"))).isEmpty();
+    assertThatNoException().isThrownBy(() -> BackupNames.checkUnused(store, "main"));
   }
 
   @Test
   void newDirectoryHasNothingToRestoreOnceItIsInitialized(@TempDir Path parent) throws IOException {
     Bucket bucket = Bucket.openConfigured(new BucketUrl.Directory(parent.resolve("new")));
-    assertThat(ServiceResult.errorOf(() -> BackupNames.checkNothingToRestore(bucket))).isPresent();
+    assertThatThrownBy(() -> BackupNames.checkNothingToRestore(bucket))
+        .isInstanceOf(ServiceException.class);
 
     bucket.initialize();
 
-    assertThat(ServiceResult.errorOf(() -> BackupNames.checkNothingToRestore(bucket))).isEmpty();
+    assertThatNoException().isThrownBy(() -> BackupNames.checkNothingToRestore(bucket));
   }
 }

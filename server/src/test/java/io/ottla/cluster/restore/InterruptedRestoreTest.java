@@ -1,9 +1,10 @@
 package io.ottla.cluster.restore;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.ObjectInfo;
@@ -40,22 +41,17 @@ class InterruptedRestoreTest {
       store.injectOnce(fault, request -> request.key().equals(object.key()));
     }
 
-    var result =
-        ServiceResult.of(
+    assertThatNoException()
+        .isThrownBy(
             () ->
                 BackupVerifier.verify(
                     store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE));
-
-    assertThat(result.toOptional()).as(result.toString()).isPresent();
   }
 
   @Test
   void takeOverEndsIfItLosesEveryRace() {
     SelectedBackup selected =
-        ServiceResult.of(
-                () -> SelectedBackup.use(store, Optional.empty(), Optional.empty(), found -> found))
-            .toOptional()
-            .orElseThrow();
+        SelectedBackup.use(store, Optional.empty(), Optional.empty(), found -> found);
     AtomicInteger races = new AtomicInteger();
     store.inject(
         Fault.UNAVAILABLE,
@@ -69,7 +65,7 @@ class InterruptedRestoreTest {
         });
 
     assertThatThrownBy(() -> selected.takeOver(UUID.randomUUID(), 9000, true))
-        .isInstanceOf(RestoreRejectedException.class)
+        .isInstanceOf(ServiceException.class)
         .hasMessageContaining("stop that server");
   }
 

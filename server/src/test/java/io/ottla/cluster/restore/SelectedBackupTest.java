@@ -1,7 +1,7 @@
 package io.ottla.cluster.restore;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
-import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,7 +15,6 @@ import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.ReplicatedState.PinnedFile;
 import io.ottla.state.datagroup.DataCommand;
@@ -96,9 +95,9 @@ class SelectedBackupTest {
     assertThat(select(Optional.of(Instant.ofEpochMilli(2999))).summary().restorePoint())
         .isEqualTo(2);
     assertThat(select(Optional.of(Instant.MAX)).summary().restorePoint()).isEqualTo(3);
-    assertThat(error(verify(backup.store, Optional.of(Instant.MIN))).detail())
+    assertThat(errorOf(() -> verify(backup.store, Optional.of(Instant.MIN))).detail())
         .endsWith("the oldest is from 1970-01-01T00:00:01Z");
-    assertThat(error(verify(new MemoryStore(), NEWEST)).code())
+    assertThat(errorOf(() -> verify(new MemoryStore(), NEWEST)).code())
         .isEqualTo(ErrorCode.BACKUP_NOT_FOUND);
   }
 
@@ -106,9 +105,9 @@ class SelectedBackupTest {
   void clustersWithTheSameNameAreSelectedById() throws IOException {
     ScriptedBackup other = new ScriptedBackup();
     other.cut();
-    value(copy(other.store, backup.store, NEWEST));
+    copy(other.store, backup.store, NEWEST);
 
-    assertThat(error(verify(backup.store, NEWEST)).detail())
+    assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
         .contains(backup.archive.directory(), other.archive.directory());
     assertThat(
             SelectedBackup.use(
@@ -124,10 +123,10 @@ class SelectedBackupTest {
   void nameOfADeletedAndALostClusterIsAmbiguous() throws IOException {
     ScriptedBackup lost = new ScriptedBackup();
     lost.cut();
-    value(copy(lost.store, backup.store, NEWEST));
+    copy(lost.store, backup.store, NEWEST);
     assertThat(backup.archive.commitFirst(restorePoints.getLast().deleted(4_000))).isTrue();
 
-    assertThat(error(verify(backup.store, NEWEST)).detail())
+    assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
         .contains(backup.archive.directory() + " (deleted at", lost.archive.directory());
   }
 
@@ -146,12 +145,14 @@ class SelectedBackupTest {
       MemoryStore target = new MemoryStore();
 
       for (ServiceError error :
-          List.of(error(verify(store, NEWEST)), error(copy(store, target, NEWEST)))) {
+          List.of(
+              errorOf(() -> verify(store, NEWEST)), errorOf(() -> copy(store, target, NEWEST)))) {
         assertThat(error.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
         assertThat(error.detail()).contains(key).endsWith("--at 1970-01-01T00:00:01Z");
       }
       assertThat(endOffsets(store, at(1))).containsOnly(1L);
-      assertThat(error(verify(target, NEWEST)).code()).isEqualTo(ErrorCode.BACKUP_NOT_FOUND);
+      assertThat(errorOf(() -> verify(target, NEWEST)).code())
+          .isEqualTo(ErrorCode.BACKUP_NOT_FOUND);
       assertThat(scratch).isEmptyDirectory();
     }
   }
@@ -160,7 +161,8 @@ class SelectedBackupTest {
   void corruptNewestRestorePointDoesNotPreventTakingOverAnEarlierOne() throws IOException {
     backup.store.overwrite(
         backup.archive.directory() + "/" + ObjectKeys.restorePoint(3), new byte[10]);
-    assertThat(error(verify(backup.store, NEWEST)).detail()).endsWith("--at 1970-01-01T00:00:02Z");
+    assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
+        .endsWith("--at 1970-01-01T00:00:02Z");
 
     select(at(2)).takeOver(UUID.randomUUID(), 9000, false);
 
@@ -174,7 +176,7 @@ class SelectedBackupTest {
       FaultyStore store = new FaultyStore(backup.store);
       store.injectFrom(fault, request -> request.key().equals(object.key()));
 
-      assertThat(error(verify(store, NEWEST)).code())
+      assertThat(errorOf(() -> verify(store, NEWEST)).code())
           .as(object.key())
           .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
     }
@@ -186,7 +188,7 @@ class SelectedBackupTest {
     FaultyStore store = new FaultyStore(backup.store);
     store.inject(Fault.UNAVAILABLE, request -> request.key().endsWith(key));
 
-    assertThat(error(verify(store, NEWEST)).detail())
+    assertThat(errorOf(() -> verify(store, NEWEST)).detail())
         .contains(key + " is unreadable")
         .endsWith("--at 1970-01-01T00:00:02Z");
   }
@@ -197,10 +199,10 @@ class SelectedBackupTest {
     backup.forge(new DataCommand.CreatePartition(UUID.randomUUID(), outside + "/t", 0, config));
     backup.cut();
 
-    var result = verify(backup.store, NEWEST);
+    ServiceError error = errorOf(() -> verify(backup.store, NEWEST));
 
     assertThat(outside).isEmptyDirectory();
-    assertThat(error(result).code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
+    assertThat(error.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
   }
 
   @Test
@@ -210,7 +212,8 @@ class SelectedBackupTest {
       String key = backup.forgeCheckpoint(1, checkpoint(1, List.of(new PinnedFile(path, 0)), ""));
       backup.cut();
 
-      assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key, "invalid path");
+      assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
+          .contains(key, "invalid path");
     }
     assertThat(outside).isEmptyDirectory();
     assertThat(scratch).isEmptyDirectory();
@@ -223,7 +226,7 @@ class SelectedBackupTest {
             UUID.randomUUID(), "twice", 1, TopicConfig.defaults(-1), 1, Precedence.FIRST));
     backup.cut();
 
-    ServiceError error = error(verify(backup.store, NEWEST));
+    ServiceError error = errorOf(() -> verify(backup.store, NEWEST));
 
     assertThat(error.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
     assertThat(error.detail()).contains("entry out of order");
@@ -250,7 +253,7 @@ class SelectedBackupTest {
             List.of(wal));
     assertThat(backup.archive.commit(forged)).isTrue();
 
-    assertThat(error(verify(backup.store, NEWEST)).detail())
+    assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
         .contains("wal/large is too large")
         .endsWith("--at 1970-01-01T00:00:03Z");
   }
@@ -266,7 +269,8 @@ class SelectedBackupTest {
     String key = backup.forgeCheckpoint(1, bytes.array());
     backup.cut();
 
-    assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key + " is not a checkpoint");
+    assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
+        .contains(key + " is not a checkpoint");
   }
 
   @Test
@@ -276,7 +280,8 @@ class SelectedBackupTest {
     String key = backup.forgeCheckpoint(0, checkpoint(0, List.of(), "\1[" + values + "1]"));
     backup.cut();
 
-    assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key + " is too large");
+    assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
+        .contains(key + " is too large");
   }
 
   @Test
@@ -290,7 +295,8 @@ class SelectedBackupTest {
     }
     String key = ObjectKeys.restorePoint(backup.cut().number());
 
-    assertThat(error(verify(backup.store, NEWEST)).detail()).contains(key + " is too large");
+    assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
+        .contains(key + " is too large");
   }
 
   private static byte[] checkpoint(int group, List<PinnedFile> files, String state)
@@ -329,7 +335,8 @@ class SelectedBackupTest {
     String key = backup.archive.directory() + "/restore-point/000000000000.json";
     assertThat(backup.store.create(key, new byte[1])).isTrue();
 
-    assertThat(error(verify(backup.store, NEWEST)).detail()).endsWith("--at 1970-01-01T00:00:03Z");
+    assertThat(errorOf(() -> verify(backup.store, NEWEST)).detail())
+        .endsWith("--at 1970-01-01T00:00:03Z");
     assertThat(endOffsets(backup.store, at(3))).containsOnly(3L);
   }
 
@@ -409,7 +416,7 @@ class SelectedBackupTest {
     select(NEWEST).takeOver(UUID.randomUUID(), 9000, true);
     MemoryStore target = new MemoryStore();
 
-    value(copy(backup.store, target, at(1)));
+    copy(backup.store, target, at(1));
 
     assertThat(SelectedBackup.use(target, ONLY_CLUSTER, NEWEST, SelectedBackup::raisedCounters))
         .isEqualTo(select(NEWEST).raisedCounters());
@@ -430,11 +437,11 @@ class SelectedBackupTest {
     FaultyStore target = new FaultyStore(new MemoryStore());
     target.injectOnce(Fault.LOST_RESPONSE, request -> request.key().contains("/wal/"));
 
-    assertThat(error(copy(backup.store, target, at(2))).code())
+    assertThat(errorOf(() -> copy(backup.store, target, at(2))).code())
         .isEqualTo(ErrorCode.BUCKET_UNAVAILABLE);
-    value(copy(backup.store, target, at(2)));
-    value(copy(backup.store, target, NEWEST));
-    value(copy(backup.store, target, NEWEST));
+    copy(backup.store, target, at(2));
+    copy(backup.store, target, NEWEST);
+    copy(backup.store, target, NEWEST);
 
     assertThat(target.requests())
         .filteredOn(
@@ -443,9 +450,11 @@ class SelectedBackupTest {
                     && request.key().startsWith(backup.archive.directory()))
         .doesNotHaveDuplicates();
     assertThat(endOffsets(target, at(2))).containsOnly(2L);
-    assertThat(value(verify(target, NEWEST)).restorePoint()).isEqualTo(3);
-    assertThat(error(copy(backup.store, target, at(1))).detail()).contains("a later backup");
-    assertThat(error(copy(target, backup.store, NEWEST)).detail()).contains("a continuous backup");
+    assertThat(verify(target, NEWEST).restorePoint()).isEqualTo(3);
+    assertThat(errorOf(() -> copy(backup.store, target, at(1))).detail())
+        .contains("a later backup");
+    assertThat(errorOf(() -> copy(target, backup.store, NEWEST)).detail())
+        .contains("a continuous backup");
   }
 
   private static Optional<Instant> at(long second) {
@@ -456,15 +465,12 @@ class SelectedBackupTest {
     return SelectedBackup.use(backup.store, ONLY_CLUSTER, at, selected -> selected);
   }
 
-  private ServiceResult<RestorePointSummary> verify(ObjectStore store, Optional<Instant> at) {
-    return ServiceResult.of(
-        () -> BackupVerifier.verify(store, ONLY_CLUSTER, at, scratch, RestoreProgress.NONE));
+  private RestorePointSummary verify(ObjectStore store, Optional<Instant> at) {
+    return BackupVerifier.verify(store, ONLY_CLUSTER, at, scratch, RestoreProgress.NONE);
   }
 
-  private static ServiceResult<RestorePointSummary> copy(
-      ObjectStore from, ObjectStore to, Optional<Instant> at) {
-    return ServiceResult.of(
-        () -> BackupCopier.copy(from, to, ONLY_CLUSTER, at, RestoreProgress.NONE, _ -> {}));
+  private static RestorePointSummary copy(ObjectStore from, ObjectStore to, Optional<Instant> at) {
+    return BackupCopier.copy(from, to, ONLY_CLUSTER, at, RestoreProgress.NONE, _ -> {});
   }
 
   private List<Long> endOffsets(ObjectStore store, Optional<Instant> at) {

@@ -7,7 +7,6 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.storage.bucket.Bucket;
@@ -158,11 +157,7 @@ public final class Backups {
     var audit =
         AuditedOperation.begin(OperationType.BACKUP_INIT, "")
             .with("force", Optional.of(true).filter(_ -> isForced));
-    return audit.call(
-        () -> {
-          Bucket bucket = requireBucket();
-          return initialize(bucket, isForced);
-        });
+    return audit.call(() -> initialize(requireBucket(), isForced));
   }
 
   private Optional<String> initialize(Bucket bucket, boolean isForced) {
@@ -185,7 +180,7 @@ public final class Backups {
       warning.ifPresent(text -> LOG.warn("{}", text));
       return warning;
     } catch (IOException e) {
-      return unavailable(e);
+      throw unavailable(e);
     }
   }
 
@@ -227,16 +222,14 @@ public final class Backups {
 
   Bucket requireBucket() {
     return bucket()
-        .map(ServiceResult::ok)
-        .orElseGet(
+        .orElseThrow(
             () ->
-                ServiceResult.rejected(
+                new ServiceException(
                     ErrorCode.NO_BUCKET,
-                    "the server has no bucket; configure one for continuous backup"))
-        .orThrow();
+                    "the server has no bucket; configure one for continuous backup"));
   }
 
-  static <T> T unavailable(IOException e) {
-    throw new ServiceException(ErrorCode.BUCKET_UNAVAILABLE, String.valueOf(e.getMessage()));
+  static ServiceException unavailable(IOException e) {
+    return new ServiceException(ErrorCode.BUCKET_UNAVAILABLE, String.valueOf(e.getMessage()));
   }
 }

@@ -10,7 +10,7 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.storage.bucket.Bucket;
@@ -62,27 +62,26 @@ public record CreateBackup(Deployment deployment, Backups backups) {
 
   /** Only a restore point or a take-over shows that an object is not merely in another bucket. */
   private CompletedBackup acceptLoss(Cluster cluster, boolean takesOver) {
-    ServiceResult<CompletedBackup> first = ServiceResult.of(() -> backUpNow(cluster, takesOver));
-    if (!(first instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error))
-        || !(error.code() == ErrorCode.DAMAGED_BACKUP
-            || (takesOver && error.code() == ErrorCode.BUCKET_UNAVAILABLE))) {
-      return first.orThrow();
+    try {
+      return backUpNow(cluster, takesOver);
+    } catch (ServiceException e) {
+      if (e.code() != ErrorCode.DAMAGED_BACKUP
+          && !(takesOver && e.code() == ErrorCode.BUCKET_UNAVAILABLE)) {
+        throw e;
+      }
     }
     List<EventRange> lost = cluster.backup().giveUpUnavailable();
-    return withLost(ServiceResult.of(() -> backUpNow(cluster, takesOver)), lost);
-  }
-
-  /** A repeated request would not list the events again, so an error lists them too. */
-  private static CompletedBackup withLost(
-      ServiceResult<CompletedBackup> result, List<EventRange> lost) {
-    if (result instanceof ServiceResult.Rejected<CompletedBackup>(ServiceError error)
-        && !lost.isEmpty()) {
-      throw error
+    try {
+      return backUpNow(cluster, takesOver).withLost(lost);
+    } catch (ServiceException e) {
+      if (lost.isEmpty()) {
+        throw e;
+      }
+      // A repeated request would not list the events again, so the error lists them too.
+      throw e.error()
           .withContext("gave up " + EventRange.describe(lost) + ", but the backup then failed")
           .exception();
     }
-    CompletedBackup backup = result.orThrow();
-    return backup.withLost(lost);
   }
 
   /** Blocks until a self-contained backup of the cluster is at the given location. */
@@ -105,11 +104,13 @@ public record CreateBackup(Deployment deployment, Backups backups) {
       return upload(cluster, archiver -> archiver.backUpTo(to.toString()));
     }
     // Offloaded segments exist only in the bucket, so the backup is copied from there.
-    ServiceResult<CompletedBackup> uploaded = ServiceResult.of(() -> backUpNow(cluster, false));
-    // Damage does not prevent the restore point, and the copy reports it too.
-    if (uploaded instanceof ServiceResult.Rejected<?>(ServiceError error)
-        && error.code() != ErrorCode.DAMAGED_BACKUP) {
-      return uploaded.orThrow();
+    try {
+      backUpNow(cluster, false);
+    } catch (ServiceException e) {
+      // Damage does not prevent the restore point, and the copy reports it too.
+      if (e.code() != ErrorCode.DAMAGED_BACKUP) {
+        throw e;
+      }
     }
     return copy(cluster, bucket.get(), to);
   }

@@ -10,14 +10,11 @@ import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
-import io.ottla.storage.bucket.Bucket;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -45,14 +42,12 @@ public record DeleteBackup(
     var audit = AuditedOperation.begin(OperationType.BACKUP_DELETE, name).with("force", isForced);
     audit.run(
         () -> {
-          restores.runExclusively(
-              () -> {
-                deployment.confirmClusters(Optional.empty());
-                return withBackup(
-                    name,
-                    archive ->
-                        ServiceResult.ofVoid(() -> delete(name, archive, isForced)).orThrow());
-              });
+          try (var _ = restores.beginExclusive()) {
+            deployment.confirmClusters(Optional.empty());
+            delete(name, findBackup(name), isForced);
+          } catch (IOException e) {
+            throw Backups.unavailable(e);
+          }
         });
   }
 
@@ -118,8 +113,11 @@ public record DeleteBackup(
   public List<LeaseStatus> leases(String name) {
     Set<UUID> writers =
         localIds(archiver -> archiver.status().state() != BackupStatus.State.FENCED);
-    return withBackup(
-        name, archive -> LeaseStatus.of(BackupLease.list(archive), writers, clock.millis()));
+    try {
+      return LeaseStatus.of(BackupLease.list(findBackup(name)), writers, clock.millis());
+    } catch (IOException e) {
+      throw Backups.unavailable(e);
+    }
   }
 
   /**
@@ -131,9 +129,13 @@ public record DeleteBackup(
   public void retire(String name, String holder) {
     var audit = AuditedOperation.begin(OperationType.BACKUP_RETIRE, name).with("holder", holder);
     audit.run(
-        () ->
-            withBackup(
-                name, archive -> ServiceResult.ofVoid(() -> retire(archive, holder)).orThrow()));
+        () -> {
+          try {
+            retire(findBackup(name), holder);
+          } catch (IOException e) {
+            throw Backups.unavailable(e);
+          }
+        });
   }
 
   private void retire(ClusterArchive archive, String holder) throws IOException {
@@ -168,22 +170,9 @@ public record DeleteBackup(
         .collect(Collectors.toSet());
   }
 
-  private <T> T withBackup(String name, ParallelIo.IoFunction<ClusterArchive, T> operation) {
-    try {
-      return switch (ServiceResult.of(() -> backups.requireBucket())) {
-        case ServiceResult.Ok<Bucket>(Bucket bucket) -> withBackup(bucket, name, operation);
-        case ServiceResult.Rejected<Bucket>(ServiceError error) -> throw error.exception();
-      };
-    } catch (IOException e) {
-      return Backups.unavailable(e);
-    }
-  }
-
-  private static <T> T withBackup(
-      Bucket bucket, String name, ParallelIo.IoFunction<ClusterArchive, T> operation)
-      throws IOException {
+  private ClusterArchive findBackup(String name) throws IOException {
     List<ClusterArchive> matches =
-        ClusterArchive.list(bucket).stream()
+        ClusterArchive.list(backups.requireBucket()).stream()
             .filter(archive -> archive.name().equals(name) || archive.directory().equals(name))
             .toList();
     return switch (matches.size()) {
@@ -191,7 +180,7 @@ public record DeleteBackup(
           throw new ServiceException(
               ErrorCode.BACKUP_NOT_FOUND,
               "the bucket has no backup named " + ServiceError.abbreviate(name));
-      case 1 -> operation.apply(matches.getFirst());
+      case 1 -> matches.getFirst();
       default ->
           throw ServiceError.invalid(
                   "name",

@@ -1,10 +1,8 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.restore.ReplayedCluster;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.CrossCoordinatorRequests.RestoredCommit;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupRequest.OffsetToCommit;
@@ -43,7 +41,7 @@ final class OffsetRestorer {
   /** The restored topics, by their id in the backup. */
   private final Map<UUID, RestorePlan.TopicCopy> topics = new HashMap<>();
 
-  private final Queue<CompletableFuture<ServiceResult<?>>> inFlight = new ArrayDeque<>();
+  private final Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
   private final Set<String> groups = new HashSet<>();
 
   OffsetRestorer(Cluster cluster, GroupCoordinators coordinators, RestorePlan plan) {
@@ -56,7 +54,7 @@ final class OffsetRestorer {
    * Starts committing a group's offsets for the restored topics. Blocks if too many commits are in
    * flight.
    */
-  void commitAsync(Group group, ReplayedCluster backup) throws RestoreRejectedException {
+  void commitAsync(Group group, ReplayedCluster backup) {
     List<RestoredCommit> commits = new ArrayList<>();
     for (Map.Entry<TopicPartition, CommittedOffset> entry : group.offsets().entrySet()) {
       RestorePlan.TopicCopy copy = topics.get(entry.getKey().topicId());
@@ -101,16 +99,14 @@ final class OffsetRestorer {
     return names.size();
   }
 
-  private void submit(String group, List<RestoredCommit> commits) throws RestoreRejectedException {
+  private void submit(String group, List<RestoredCommit> commits) {
     if (commits.isEmpty()) {
       return;
     }
     groups.add(group);
     inFlight.add(
-        CompletableFuture.supplyAsync(
-            () ->
-                ServiceResult.ofVoid(
-                    () -> coordinators.crossCoordinatorRequests().restore(cluster, group, commits)),
+        CompletableFuture.runAsync(
+            () -> coordinators.crossCoordinatorRequests().restore(cluster, group, commits),
             EXECUTOR));
     if (inFlight.size() >= MAX_IN_FLIGHT) {
       await(inFlight.remove());
@@ -118,20 +114,20 @@ final class OffsetRestorer {
   }
 
   /** Waits until all offsets are committed, and returns the number of groups. */
-  long finish() throws RestoreRejectedException {
+  long finish() {
     while (!inFlight.isEmpty()) {
       await(inFlight.remove());
     }
     return groups.size();
   }
 
-  private static void await(CompletableFuture<ServiceResult<?>> commit)
-      throws RestoreRejectedException {
+  private static void await(CompletableFuture<Void> commit) {
     try {
-      if (commit.join() instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-        throw new RestoreRejectedException(error);
-      }
+      commit.join();
     } catch (CompletionException e) {
+      if (e.getCause() instanceof ServiceException rejection) {
+        throw rejection;
+      }
       throw new IllegalStateException("failed to restore committed offsets", e.getCause());
     }
   }

@@ -1,10 +1,8 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.restore.ReplayedCluster;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.Queues;
 import io.ottla.state.datagroup.DataCommand.OfQueue;
@@ -88,8 +86,7 @@ final class QueueRestorer {
     view.queueOfSource(oldSourceId)
         .filter(queue -> queue.source(topic.name()).isEmpty())
         .filter(queue -> findCopy(view, queue, copy.source()).isEmpty())
-        .filter(
-            queue -> ServiceResult.errorOf(() -> Queues.validateNewSource(queue, topic)).isEmpty())
+        .filter(queue -> Queues.acceptsNewSource(queue, topic))
         .flatMap(queue -> match(queue, added))
         .ifPresent(
             match -> {
@@ -102,20 +99,18 @@ final class QueueRestorer {
    * Rejects the restore of a deleted topic under a name that a queue consumes, if that queue has
    * its jobs already from a restore under another name.
    */
-  static void requireNoCopy(ClusterView view, Topic source, String name)
-      throws RestoreRejectedException {
+  static void requireNoCopy(ClusterView view, Topic source, String name) {
     if (view.topicDeletion(source.id()).isEmpty()) {
       return;
     }
     for (Queue queue : view.queuesOf(name)) {
       Optional<Topic> other = findCopy(view, queue, source);
       if (other.isPresent()) {
-        throw new RestoreRejectedException(
-            ServiceError.of(
-                ErrorCode.TOPIC_EXISTS,
-                ("the topic was already restored as %s, and queue %s would get its jobs twice:"
-                        + " delete that topic, or remove it from the queue")
-                    .formatted(other.get().name(), queue.name())));
+        throw new ServiceException(
+            ErrorCode.TOPIC_EXISTS,
+            ("the topic was already restored as %s, and queue %s would get its jobs twice:"
+                    + " delete that topic, or remove it from the queue")
+                .formatted(other.get().name(), queue.name()));
       }
     }
   }

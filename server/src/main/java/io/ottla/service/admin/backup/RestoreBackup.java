@@ -1,16 +1,14 @@
 package io.ottla.service.admin.backup;
 
-import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
-
 import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.backup.BackupNames;
 import io.ottla.cluster.restore.LastRestorePoint;
 import io.ottla.cluster.restore.OwnHistory;
 import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.restore.RestoreErrors;
 import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.RestoreScope;
 import io.ottla.cluster.restore.RestoreStaging;
 import io.ottla.cluster.restore.RestoreTime;
@@ -22,6 +20,7 @@ import io.ottla.cluster.runtime.LeaderEpochFence;
 import io.ottla.cluster.runtime.RestoreTracker;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.AuditedRequest;
@@ -32,10 +31,8 @@ import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
-import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.Topic;
-import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.BucketUrl;
 import io.ottla.storage.bucket.ObjectStore;
 import java.io.IOException;
@@ -50,7 +47,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -196,18 +192,14 @@ public final class RestoreBackup {
               "rewind", "a drill has no backup of its own, and cannot be rewound")
           .exception();
     }
-    ServiceResult.ofVoid(() -> QueueLosses.ofRewind(cluster).check(request.isForced()))
-        .mapError(error -> withIrreversibility(error, cluster, selector))
-        .orThrow();
+    try {
+      QueueLosses.ofRewind(cluster).check(request.isForced());
+    } catch (ServiceException e) {
+      // The same force allows both losses, so an error that asks for it names both.
+      boolean isReversible = selector.from().isEmpty() && cluster.backup().isHealthy();
+      throw isReversible ? e : e.error().withContext("this rewind could not be undone").exception();
+    }
     return cluster;
-  }
-
-  /** The same {@code force} allows both losses, so an error that asks for it names both. */
-  private static ServiceError withIrreversibility(
-      ServiceError error, Cluster cluster, BackupSelector selector) {
-    return selector.from().isEmpty() && cluster.backup().isHealthy()
-        ? error
-        : error.withContext("this rewind could not be undone");
   }
 
   private String restoreCluster(
@@ -225,19 +217,16 @@ public final class RestoreBackup {
             request.isDrill(),
             selector.acceptsLoss(),
             request.isForced());
-    return audit.call(
-        () -> {
-          return run(
-              selector,
-              point -> {
-                RestorePointSummary summary = point.summary();
-                audit
-                    .as(OperationType.CLUSTER_RESTORE, summary.cluster())
-                    .in(summary.cluster())
-                    .with("restore_point", summary.restorePoint());
-                return deployment.restorer().restore(point, options, run, RestoreReport::ofCluster);
-              });
-        });
+    SelectedBackup.Operation<String> restore =
+        point -> {
+          RestorePointSummary summary = point.summary();
+          audit
+              .as(OperationType.CLUSTER_RESTORE, summary.cluster())
+              .in(summary.cluster())
+              .with("restore_point", summary.restorePoint());
+          return deployment.restorer().restore(point, options, run, RestoreReport::ofCluster);
+        };
+    return audit.call(() -> useBackup(selector, restore));
   }
 
   private static AuditedOperation beginAudit(
@@ -277,41 +266,41 @@ public final class RestoreBackup {
             .with("as", request.newName())
             .with("commits", request.includeCommits())
             .with("queues", request.replaysQueues() ? "replay" : "continue");
-    RestoreResult result = audit.call(() -> restoreTopics(selector, request, audit, run));
-    return RestoreReport.ofTopics(request, result);
-  }
-
-  private RestoreResult restoreTopics(
-      BackupSelector selector,
-      RestoreRequest request,
-      AuditedOperation audit,
-      RestoreTracker.Run progress) {
     SelectedBackup.Operation<RestoreResult> restore =
         point -> {
           audit
               .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
               .with("restore_point", point.summary().restorePoint());
-          return copyTopics(point, selector, request, progress);
+          return copyTopics(point, selector, request, run);
         };
     SelectedBackup.Operation<RestoreResult> select =
         backup -> useRestorePoint(backup, selector, request, restore);
-    ServiceResult<RestoreResult> result = ServiceResult.of(() -> run(selector, select));
-    if (isRejected(result, ErrorCode.CLUSTER_REQUIRED)) {
-      result =
-          selectOwnBackup(selector, request)
-              .map(own -> ServiceResult.of(() -> run(own, select)))
-              .filter(
-                  own -> selector.from().isEmpty() || !isRejected(own, ErrorCode.BACKUP_NOT_FOUND))
-              .orElse(result);
-    }
-    result
-        .toOptional()
-        .ifPresent(restored -> audit.in(restored.cluster()).with("topics", restored.topics()));
-    return result.orThrow();
+    RestoreResult result =
+        audit.call(
+            () -> {
+              RestoreResult restored = useBackupOfTopics(selector, request, select);
+              audit.in(restored.cluster()).with("topics", restored.topics());
+              return restored;
+            });
+    return RestoreReport.ofTopics(request, result);
   }
 
-  private static boolean isRejected(ServiceResult<?> result, ErrorCode code) {
-    return result instanceof ServiceResult.Rejected<?>(ServiceError error) && error.code() == code;
+  /** Like {@link #useBackup}, but falls back to {@link #selectOwnBackup} if there are several. */
+  private <T> T useBackupOfTopics(
+      BackupSelector selector, RestoreRequest request, SelectedBackup.Operation<T> operation) {
+    try {
+      return useBackup(selector, operation);
+    } catch (ServiceException ambiguity) {
+      if (ambiguity.code() != ErrorCode.CLUSTER_REQUIRED) {
+        throw ambiguity;
+      }
+      BackupSelector own = selectOwnBackup(selector, request).orElseThrow(() -> ambiguity);
+      try {
+        return useBackup(own, operation);
+      } catch (ServiceException e) {
+        throw selector.from().isPresent() && e.code() == ErrorCode.BACKUP_NOT_FOUND ? ambiguity : e;
+      }
+    }
   }
 
   /**
@@ -320,8 +309,7 @@ public final class RestoreBackup {
    */
   private Optional<BackupSelector> selectOwnBackup(
       BackupSelector selector, RestoreRequest request) {
-    Optional<Cluster> meant =
-        ServiceResult.of(() -> deployment.resolveCluster(selector.cluster())).toOptional();
+    Optional<Cluster> meant = tryResolve(selector.cluster());
     if (meant.isEmpty()) {
       return Optional.empty();
     }
@@ -366,19 +354,14 @@ public final class RestoreBackup {
   }
 
   /** Returns empty unless the target cluster writes the backup. */
-  private Optional<OwnHistory> findOwnHistory(SelectedBackup backup, RestoreRequest request)
-      throws RestoreRejectedException {
+  private Optional<OwnHistory> findOwnHistory(SelectedBackup backup, RestoreRequest request) {
     ClusterArchive archive = backup.chain().archive();
     Optional<Cluster> writer =
-        ServiceResult.of(
-                () ->
-                    deployment.resolveCluster(
-                        Optional.of(request.cluster().orElse(archive.name()))))
-            .toOptional()
+        tryResolve(Optional.of(request.cluster().orElse(archive.name())))
             .filter(cluster -> cluster.identity().backupId().equals(archive.id()))
             .filter(cluster -> !cluster.identity().isDrill());
     if (writer.isPresent() && !writer.get().awaitCurrentView()) {
-      throw new RestoreRejectedException(writer.get().staleViewError());
+      throw writer.get().staleViewError().exception();
     }
     return writer.map(
         cluster -> new OwnHistory(cluster.identity(), cluster.view().backupWriters()));
@@ -407,13 +390,16 @@ public final class RestoreBackup {
       if (cluster.view().topics().stream().allMatch(Topic::internal)) {
         var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
         var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
-        var _ = valueOrThrow(ServiceResult.of(() -> cluster.submit(skip, SUBMIT_TIMEOUT)));
+        cluster.submit(skip, SUBMIT_TIMEOUT);
       }
       requireSpace(cluster, backup, request);
       return new RestoreJob(cluster, backup, request, history, progress)
           .run(coordinators, fence, deployment.topicClaimer());
+    } catch (ServiceException e) {
+      failure = Optional.of(e.code());
+      throw e;
     } catch (IOException e) {
-      failure = Optional.of(RestoreRejectedException.errorOf(e).code());
+      failure = Optional.of(RestoreErrors.of(e).code());
       throw e;
     } finally {
       deployment.restorer().endReplay(failure);
@@ -457,8 +443,7 @@ public final class RestoreBackup {
   /** Rejects the usual mistakes before the replay, which can take hours. */
   private void checkTopicNames(SelectedBackup backup, RestoreRequest request) throws IOException {
     String name = request.cluster().orElse(backup.summary().cluster());
-    Optional<Cluster> target =
-        ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name))).toOptional();
+    Optional<Cluster> target = tryResolve(Optional.of(name));
     if (target.isEmpty()) {
       requireUnreservedName(name);
     }
@@ -469,21 +454,23 @@ public final class RestoreBackup {
     }
   }
 
-  private void requireUnreservedName(String name) throws RestoreRejectedException {
-    if (deployment
-        .settings()
-        .bucket()
-        .map(BucketSettings::bucket)
-        .flatMap(bucket -> ServiceResult.errorOf(() -> BackupNames.checkUnused(bucket, name)))
-        .filter(error -> error.code() == ErrorCode.CLUSTER_EXISTS)
-        .isPresent()) {
-      throw new RestoreRejectedException(
-          ServiceError.of(
-                  ErrorCode.CLUSTER_EXISTS,
-                  ("the name %s belongs to the cluster whose backup is in the bucket: choose"
-                          + " another name with \"into\", or restore that whole cluster")
-                      .formatted(name))
-              .inField("into"));
+  private void requireUnreservedName(String name) {
+    try {
+      deployment
+          .settings()
+          .bucket()
+          .ifPresent(settings -> BackupNames.checkUnused(settings.bucket(), name));
+    } catch (ServiceException e) {
+      // The creation of the cluster reports any other error.
+      if (e.code() == ErrorCode.CLUSTER_EXISTS) {
+        throw ServiceError.of(
+                ErrorCode.CLUSTER_EXISTS,
+                ("the name %s belongs to the cluster whose backup is in the bucket: choose"
+                        + " another name with \"into\", or restore that whole cluster")
+                    .formatted(name))
+            .inField("into")
+            .exception();
+      }
     }
   }
 
@@ -498,33 +485,35 @@ public final class RestoreBackup {
     if (selector.from().isEmpty() && deployment.settings().bucket().isEmpty()) {
       throw RestoreStaging.NO_BUCKET.exception();
     }
-    RestoreTracker tracker = deployment.restoreTracker();
-    return statusOf(
-        runExclusively(
-            () ->
-                tracker.begin(
-                    isDryRun, replaces, listener, AuditedRequest.afterResponse(restore))));
+    RestoreRecord record;
+    try (var _ = beginExclusive()) {
+      record =
+          deployment
+              .restoreTracker()
+              .begin(isDryRun, replaces, listener, AuditedRequest.afterResponse(restore));
+    }
+    return statusOf(record);
   }
 
   /** Returns the latest restores, newest first. May block for other nodes. */
   public List<RestoreStatus> list() {
-    RestoreLog log = deployment.restoreTracker().log();
-    return log.records().stream().map(this::statusOf).toList();
+    return deployment.restoreTracker().log().records().stream().map(this::statusOf).toList();
   }
 
-  /** Returns one of the latest restores, or {@code BACKUP_NOT_FOUND}. May block for other nodes. */
+  /**
+   * Returns one of the latest restores, or throws {@code BACKUP_NOT_FOUND}. May block for other
+   * nodes.
+   */
   public RestoreStatus status(String id) {
-    RestoreLog log = deployment.restoreTracker().log();
-    return log.records().stream()
+    return deployment.restoreTracker().log().records().stream()
         .filter(record -> record.id().toString().equals(id))
         .findAny()
-        .map(record -> ServiceResult.ok(statusOf(record)))
-        .orElseGet(
+        .map(this::statusOf)
+        .orElseThrow(
             () ->
-                ServiceResult.rejected(
+                new ServiceException(
                     ErrorCode.BACKUP_NOT_FOUND,
-                    "none of the latest restores has the id " + ServiceError.abbreviate(id)))
-        .orThrow();
+                    "none of the latest restores has the id " + ServiceError.abbreviate(id)));
   }
 
   private RestoreStatus statusOf(RestoreRecord record) {
@@ -535,27 +524,32 @@ public final class RestoreBackup {
             : Optional.of(deployment.restoreTracker().progressOf(record)));
   }
 
-  /** Also serves deletions, so that a backup is not deleted while this deployment restores it. */
-  <T> T runExclusively(Supplier<T> operation) {
-    ServiceResult<T> busy =
-        ServiceResult.rejected(
-            ErrorCode.BACKUP_RUNNING,
-            "a backup is being restored or deleted; only one such operation can run at a time");
+  /**
+   * Keeps restores from starting until the result is closed, or throws {@code BACKUP_RUNNING}. Also
+   * serves deletions, so that a backup is not deleted while this deployment restores it.
+   */
+  Backups.Registration beginExclusive() {
     if (!isBusy.compareAndSet(false, true)) {
-      return busy.orThrow();
+      throw busy();
     }
     try {
-      RestoreLog log = deployment.restoreTracker().log();
-      if (log.unfinished().isPresent()) {
-        return busy.orThrow();
+      if (deployment.restoreTracker().log().unfinished().isPresent()) {
+        throw busy();
       }
-      return operation.get();
-    } finally {
+      return () -> isBusy.set(false);
+    } catch (RuntimeException e) {
       isBusy.set(false);
+      throw e;
     }
   }
 
-  private <T> T run(BackupSelector selector, SelectedBackup.Operation<T> operation) {
+  private static ServiceException busy() {
+    return new ServiceException(
+        ErrorCode.BACKUP_RUNNING,
+        "a backup is being restored or deleted; only one such operation can run at a time");
+  }
+
+  private <T> T useBackup(BackupSelector selector, SelectedBackup.Operation<T> operation) {
     try (ObjectStore external = selector.from().map(BucketUrl::open).orElse(null)) {
       ObjectStore store = external == null ? deployment.restorer().bucket() : external;
       return SelectedBackup.use(
@@ -563,8 +557,6 @@ public final class RestoreBackup {
           selector.cluster(),
           selector.at(),
           external == null ? reportingDamage(operation) : operation);
-    } catch (RestoreRejectedException e) {
-      throw RestoreRejectedException.errorOf(e).exception();
     }
   }
 
@@ -584,23 +576,30 @@ public final class RestoreBackup {
     };
   }
 
+  /** Returns empty unless a request for this name would reach a cluster. */
+  private Optional<Cluster> tryResolve(Optional<String> name) {
+    return ServiceResult.of(() -> deployment.resolveCluster(name)).toOptional();
+  }
+
   /** Returns a cluster with a current view, or empty if it does not exist. */
-  private Optional<Cluster> findCluster(String name) throws RestoreRejectedException {
-    ServiceResult<Cluster> found =
-        ServiceResult.of(() -> deployment.resolveCluster(Optional.of(name)));
-    if (isRejected(found, ErrorCode.CLUSTER_NOT_FOUND)) {
-      return Optional.empty();
+  private Optional<Cluster> findCluster(String name) {
+    Cluster cluster;
+    try {
+      cluster = deployment.resolveCluster(Optional.of(name));
+    } catch (ServiceException e) {
+      if (e.code() == ErrorCode.CLUSTER_NOT_FOUND) {
+        return Optional.empty();
+      }
+      throw e;
     }
-    Cluster cluster = valueOrThrow(found);
     if (!cluster.awaitCurrentView()) {
-      throw new RestoreRejectedException(cluster.staleViewError());
+      throw cluster.staleViewError().exception();
     }
     return Optional.of(cluster);
   }
 
   /** Returns the target cluster, creating it if it does not exist. */
-  private Cluster findOrCreateCluster(RestoreRequest request, ClusterIdentity source)
-      throws RestoreRejectedException {
+  private Cluster findOrCreateCluster(RestoreRequest request, ClusterIdentity source) {
     String name = request.cluster().orElse(source.name());
     Optional<Cluster> existing = findCluster(name);
     if (existing.isPresent()) {
@@ -614,8 +613,6 @@ public final class RestoreBackup {
             OptionalInt.of(source.defaultPartitions()),
             OptionalDouble.of(source.retentionHours()),
             OptionalInt.empty());
-    return valueOrThrow(
-        ServiceResult.of(
-            () -> new Clusters(deployment).create(settings, OptionalInt.of(source.number()))));
+    return new Clusters(deployment).create(settings, OptionalInt.of(source.number()));
   }
 }

@@ -1,18 +1,14 @@
 package io.ottla.service.admin.backup;
 
-import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
-
 import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.restore.ReplayedCluster;
 import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.LeaderEpochFence;
 import io.ottla.cluster.runtime.TopicClaimer;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.datagroup.DataCommand.AppendAt;
@@ -107,7 +103,7 @@ final class RestoreJob {
   /**
    * Copies the topics, and makes them visible.
    *
-   * @throws IOException if the restore fails. The reconciler then abandons it
+   * <p>After a failure, the reconciler abandons the restore.
    */
   RestoreBackup.RestoreResult run(
       GroupCoordinators coordinators, LeaderEpochFence fence, TopicClaimer claimer)
@@ -120,13 +116,7 @@ final class RestoreJob {
     Map<Long, Long> lostJobs = backup.giveUpLostJobs(cluster.clock().wallMs());
     cluster.setRestoreRunning(true);
     try {
-      var _ =
-          valueOrThrow(
-              ServiceResult.of(
-                  () ->
-                      cluster.submit(
-                          new MetadataCommand.BeginRestore(plan.restoredTopics()),
-                          SUBMIT_TIMEOUT)));
+      cluster.submit(new MetadataCommand.BeginRestore(plan.restoredTopics()), SUBMIT_TIMEOUT);
       LOG.info("restore started: cluster={} topics={}", cluster.name(), plan.topics().size());
       for (RestorePlan.TopicCopy copy : plan.topics()) {
         for (int partition = 0; partition < copy.ranges().size(); partition++) {
@@ -205,13 +195,12 @@ final class RestoreJob {
     comparison.undo().ifPresent(undos::add);
   }
 
-  private static void requireCodec(Topic topic, RecordBatch batch) throws RestoreRejectedException {
+  private static void requireCodec(Topic topic, RecordBatch batch) {
     if (!batch.compression().isAvailable()) {
-      throw new RestoreRejectedException(
-          ServiceError.of(
-              ErrorCode.COMPRESSION_UNAVAILABLE,
-              "topic %s has events compressed with %s, which this server cannot load"
-                  .formatted(topic.name(), batch.compression().configName())));
+      throw new ServiceException(
+          ErrorCode.COMPRESSION_UNAVAILABLE,
+          "topic %s has events compressed with %s, which this server cannot load"
+              .formatted(topic.name(), batch.compression().configName()));
     }
   }
 
@@ -262,16 +251,14 @@ final class RestoreJob {
    * Returns the records that were not due when the restore began, which is the topic's creation
    * time.
    */
-  private List<Delay> pendingDelays(Topic topic, RecordBatch batch)
-      throws RestoreRejectedException {
+  private List<Delay> pendingDelays(Topic topic, RecordBatch batch) {
     try {
       return Delay.pendingIn(batch, topic.createdAtMs());
     } catch (CorruptBatchException e) {
-      throw new RestoreRejectedException(
-          ServiceError.of(
-              ErrorCode.DAMAGED_BACKUP,
-              "the batch at offset %d of topic %s is corrupt: %s"
-                  .formatted(batch.baseOffset(), topic.name(), e.getMessage())));
+      throw new ServiceException(
+          ErrorCode.DAMAGED_BACKUP,
+          "the batch at offset %d of topic %s is corrupt: %s"
+              .formatted(batch.baseOffset(), topic.name(), e.getMessage()));
     }
   }
 
@@ -354,23 +341,19 @@ final class RestoreJob {
     return count.isPresent() ? Long.toString(count.getAsLong()) : "unknown";
   }
 
-  private void publish(MetadataCommand.FinishRestore command) throws RestoreRejectedException {
-    var _ =
-        valueOrThrow(
-            ServiceResult.ofVoid(
-                () -> cluster.checkLimits(command))); // Queues may gain partitions.
+  private void publish(MetadataCommand.FinishRestore command) {
+    cluster.checkLimits(command); // Queues may gain partitions.
     MetadataResult result = finish(command);
     if (result instanceof MetadataResult.CompactionConflict conflict) {
-      throw new RestoreRejectedException(QueueConstraints.toError(conflict));
+      throw QueueConstraints.toError(conflict).exception();
     }
     if (result instanceof MetadataResult.RestoreAbandoned) {
       throw RestoreWriter.abandonedError();
     }
     if (result instanceof MetadataResult.TopicExists(Topic topic)) {
-      throw new RestoreRejectedException(
-          ServiceError.of(
-              ErrorCode.TOPIC_EXISTS,
-              "topic %s was created while the restore was running".formatted(topic.name())));
+      throw new ServiceException(
+          ErrorCode.TOPIC_EXISTS,
+          "topic %s was created while the restore was running".formatted(topic.name()));
     }
   }
 
@@ -378,24 +361,23 @@ final class RestoreJob {
    * Submits the command that finishes the restore, with retries. If leadership has moved to another
    * node, the outcome is read from the metadata view.
    */
-  private MetadataResult finish(MetadataCommand.FinishRestore command)
-      throws RestoreRejectedException {
+  private MetadataResult finish(MetadataCommand.FinishRestore command) {
     List<UUID> topicIds = command.topicIds();
     long startNanos = System.nanoTime();
     while (true) {
-      ServiceResult<MetadataResult> result =
-          ServiceResult.of(() -> cluster.submit(command, SUBMIT_TIMEOUT));
-      ClusterView view = cluster.view();
-      if (result instanceof ServiceResult.Rejected<?>
-          && view.restoringTopic(topicIds.getFirst()).isEmpty()) {
-        return topicIds.stream().anyMatch(id -> view.topic(id).isPresent())
-            ? new MetadataResult.TopicsRestored()
-            : new MetadataResult.RestoreAbandoned();
-      }
-      if (result instanceof ServiceResult.Ok<?>
-          || Thread.currentThread().isInterrupted()
-          || System.nanoTime() - startNanos > PUBLISH_TIMEOUT.toNanos()) {
-        return valueOrThrow(result);
+      try {
+        return cluster.submit(command, SUBMIT_TIMEOUT);
+      } catch (ServiceException e) {
+        ClusterView view = cluster.view();
+        if (view.restoringTopic(topicIds.getFirst()).isEmpty()) {
+          return topicIds.stream().anyMatch(id -> view.topic(id).isPresent())
+              ? new MetadataResult.TopicsRestored()
+              : new MetadataResult.RestoreAbandoned();
+        }
+        if (Thread.currentThread().isInterrupted()
+            || System.nanoTime() - startNanos > PUBLISH_TIMEOUT.toNanos()) {
+          throw e;
+        }
       }
     }
   }

@@ -1,8 +1,8 @@
 package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.restore.ReplayedCluster;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import java.io.IOException;
@@ -21,7 +21,7 @@ final class RestorePreview {
    * scheduled events.
    *
    * @param target empty if the restore would create the cluster
-   * @throws RestoreRejectedException if the job would be rejected before it copies anything
+   * @throws ServiceException if the job would be rejected before it copies anything
    */
   static RestoreBackup.RestoreResult of(
       Optional<Cluster> target,

@@ -2,10 +2,10 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand.OfPartition;
 import io.ottla.state.partition.PartitionId;
@@ -34,11 +34,10 @@ final class RestoreWriter {
   /**
    * Submits commands for one partition together, and blocks until they are applied.
    *
-   * @throws RestoreRejectedException if the retries time out, the group's disks are full, or the
-   *     restore was abandoned
+   * @throws ServiceException if the retries time out, the group's disks are full, or the restore
+   *     was abandoned
    */
-  void apply(int group, List<? extends OfPartition> commands)
-      throws RestoreRejectedException, InterruptedIOException {
+  void apply(int group, List<? extends OfPartition> commands) throws InterruptedIOException {
     DataGroup dataGroup = cluster.dataGroup(group);
     PartitionId partition =
         new PartitionId(commands.getFirst().topicId(), commands.getFirst().partition());
@@ -48,14 +47,14 @@ final class RestoreWriter {
         requireInProgress(partition.topicId());
         Optional<String> diskFullReason = dataGroup.diskFullReason();
         if (diskFullReason.isPresent()) {
-          throw new RestoreRejectedException(ServiceError.diskFull(diskFullReason.get()));
+          throw ServiceError.diskFull(diskFullReason.get()).exception();
         }
         String reason =
             switch (dataGroup.accumulator().submitAndAwait(commands)) {
               case CommandResult.Done _ -> "";
               case CommandResult.Unknown(String detail) -> detail;
               case CommandResult.OverLimit(var exceeded) ->
-                  throw new RestoreRejectedException(cluster.reject(exceeded));
+                  throw cluster.reject(exceeded).exception();
               case CommandResult.NotAppended notAppended -> retryReason(notAppended);
               case CommandResult other ->
                   throw new IllegalStateException(
@@ -65,8 +64,8 @@ final class RestoreWriter {
           return;
         }
         if (System.nanoTime() - startNanos > RETRY_TIMEOUT.toNanos()) {
-          throw new RestoreRejectedException(
-              ServiceError.of(ErrorCode.NOT_READY, "data group %d: %s".formatted(group, reason)));
+          throw new ServiceException(
+              ErrorCode.NOT_READY, "data group %d: %s".formatted(group, reason));
         }
         waiter.await(RETRY_BACKOFF.toNanos());
       }
@@ -77,27 +76,25 @@ final class RestoreWriter {
   }
 
   /** Throws if the metadata group has abandoned the restore of the topic. */
-  void requireInProgress(UUID topicId) throws RestoreRejectedException {
+  void requireInProgress(UUID topicId) {
     if (cluster.view().restoringTopic(topicId).isEmpty()) {
       throw abandonedError();
     }
   }
 
   /** Returns the exception for a restore that the metadata group has abandoned. */
-  static RestoreRejectedException abandonedError() {
-    return new RestoreRejectedException(
-        ServiceError.of(
-            ErrorCode.NOT_READY,
-            "leadership moved to another node during the restore, so nothing was restored:"
-                + " repeat it"));
+  static ServiceException abandonedError() {
+    return new ServiceException(
+        ErrorCode.NOT_READY,
+        "leadership moved to another node during the restore, so nothing was restored:"
+            + " repeat it");
   }
 
   /**
    * Returns the reason for a retriable rejection, and throws for any other. Invariant: the state
    * machine never rejects a restored batch at its original offset.
    */
-  private static String retryReason(CommandResult.NotAppended notAppended)
-      throws RestoreRejectedException {
+  private static String retryReason(CommandResult.NotAppended notAppended) {
     return switch (notAppended.reason()) {
       case NO_SUCH_PARTITION -> throw abandonedError(); // local metadata may be stale
       case INVALID_BATCH, DOES_NOT_APPLY ->

@@ -1,7 +1,7 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand.ChangeSchemas;
 import io.ottla.state.metadata.MetadataResult;
@@ -56,7 +56,7 @@ final class SchemaMerge {
   }
 
   /** Adds all subjects, and gives an empty registry the default settings too. */
-  void addAll() throws RestoreRejectedException {
+  void addAll() {
     if (target.schemas().isEmpty()) {
       copySettings(SchemaRegistry.DEFAULTS, SchemaRegistry.DEFAULTS);
     }
@@ -66,7 +66,7 @@ final class SchemaMerge {
   }
 
   /** Adds the versions and settings of a subject, unless {@code newName} must stay unchanged. */
-  void addSubject(String name, String newName) throws RestoreRejectedException {
+  void addSubject(String name, String newName) {
     if (canMerge(name, newName)) {
       copySettings(name, newName);
       for (SubjectVersion version : source.subject(name).versions()) {
@@ -76,7 +76,7 @@ final class SchemaMerge {
   }
 
   /** Makes an id of the backup's registry resolve. */
-  void addSchema(int id) throws RestoreRejectedException {
+  void addSchema(int id) {
     SubjectVersion oldest = source.versionsOf(id).iterator().next();
     requireNoOtherSchema(oldest);
     if (target.schemas().schema(id).isEmpty()) {
@@ -95,7 +95,7 @@ final class SchemaMerge {
   }
 
   /** Returns a version of the target with the same schema, if possible in the same place. */
-  private SubjectVersion findOrCopy(SubjectVersion version) throws RestoreRejectedException {
+  private SubjectVersion findOrCopy(SubjectVersion version) {
     requireNoOtherSchema(version);
     String subject = version.subject();
     if (!canMerge(subject, subject)) {
@@ -112,7 +112,7 @@ final class SchemaMerge {
     return target.schemas().subject(subject).version(version.number()).orElseThrow();
   }
 
-  private void copyVersion(SubjectVersion version, String subject) throws RestoreRejectedException {
+  private void copyVersion(SubjectVersion version, String subject) {
     requireNoOtherSchema(version);
     Optional<SubjectVersion> existing = target.schemas().subject(subject).version(version.number());
     boolean isAdded = existing.isEmpty() || (existing.get().deleted() && !version.deleted());
@@ -134,8 +134,7 @@ final class SchemaMerge {
   }
 
   /** Adds the referenced schemas. Where they are does not affect the fingerprint. */
-  private RegisteredSchema withTargetReferences(RegisteredSchema schema)
-      throws RestoreRejectedException {
+  private RegisteredSchema withTargetReferences(RegisteredSchema schema) {
     SchemaDefinition definition = schema.definition();
     List<Reference> references = new ArrayList<>();
     for (Reference reference : definition.references()) {
@@ -150,7 +149,7 @@ final class SchemaMerge {
   }
 
   /** Omits the mode, because {@code READONLY} would prevent the rest of the merge. */
-  private void copySettings(String name, String newName) throws RestoreRejectedException {
+  private void copySettings(String name, String newName) {
     SubjectSettings existing = target.schemas().ownSettings(newName);
     SubjectSettings merged = existing.orElse(source.ownSettings(name).withMode(Optional.empty()));
     if (!merged.equals(existing)) {
@@ -158,7 +157,7 @@ final class SchemaMerge {
     }
   }
 
-  private void requireNoOtherSchema(SubjectVersion version) throws RestoreRejectedException {
+  private void requireNoOtherSchema(SubjectVersion version) {
     for (SubjectVersion other : target.schemas().versionsOf(version.schemaId())) {
       if (!other.schema().fingerprint().equals(version.schema().fingerprint())) {
         throw notAllowed(
@@ -168,14 +167,14 @@ final class SchemaMerge {
     }
   }
 
-  private void apply(SchemaChange change) throws RestoreRejectedException {
+  private void apply(SchemaChange change) {
     if (target.schemas().mode(change.subject()) == RegistryMode.READONLY) {
       throw notAllowed("the mode is READONLY");
     }
     ChangeSchemas command = ChangeSchemas.basedOn(target, change);
     MetadataStateMachine.Transition transition = MetadataStateMachine.simulate(target, command);
     if (transition.result() instanceof MetadataResult.OverLimit(var exceeded)) {
-      throw new RestoreRejectedException(exceeded.toError());
+      throw exceeded.toError().exception();
     }
     if (!transition.result().equals(new MetadataResult.SchemasChanged(true))) {
       throw new IllegalStateException(
@@ -185,8 +184,8 @@ final class SchemaMerge {
     target = transition.view();
   }
 
-  private static RestoreRejectedException notAllowed(String reason) {
-    return new RestoreRejectedException(
+  private static ServiceException notAllowed(String reason) {
+    return new ServiceException(
         ErrorCode.SCHEMA_CHANGE_NOT_ALLOWED, "cannot restore the schemas: " + reason);
   }
 }

@@ -4,7 +4,6 @@ import io.ottla.cluster.api.EndOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.archive.EventRange;
 import io.ottla.cluster.restore.ReplayedCluster;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
@@ -52,15 +51,14 @@ final class TopicHistory {
   }
 
   /** Returns the cluster of a backup, with a current view, if this deployment has it. */
-  static Optional<Cluster> findLocalCluster(Deployment deployment, SelectedBackup backup)
-      throws RestoreRejectedException {
+  static Optional<Cluster> findLocalCluster(Deployment deployment, SelectedBackup backup) {
     Optional<Cluster> local =
         deployment.onlineClusters().stream()
             .filter(cluster -> cluster.identity().backupId().equals(backup.chain().archive().id()))
             .filter(cluster -> !cluster.identity().isDrill())
             .findAny();
     if (local.isPresent() && !local.get().awaitCurrentView()) {
-      throw new RestoreRejectedException(local.get().staleViewError());
+      throw local.get().staleViewError().exception();
     }
     return local;
   }

@@ -1,16 +1,12 @@
 package io.ottla.service.admin.backup;
 
-import static io.ottla.cluster.restore.RestoreRejectedException.valueOrThrow;
-
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery.ReportTransactions;
 import io.ottla.cluster.api.LeaderQuery.TransactionReport;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.restore.ReplayedCluster;
-import io.ottla.cluster.restore.RestoreRejectedException;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.backup.RestorePlan.TopicCopy;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -38,7 +34,7 @@ import java.util.stream.Collectors;
  */
 record TransactionLosses(Cluster cluster, ReplayedCluster backup, RestorePlan plan) {
   /** Blocks until all coordinators know the losses. Must precede the publication of the topics. */
-  void announce() throws RestoreRejectedException {
+  void announce() {
     abortOpenTransactions();
     List<String> names = plan.topics().stream().map(copy -> copy.target().name()).toList();
     for (DataGroup group : cluster.dataGroups()) {
@@ -88,7 +84,7 @@ record TransactionLosses(Cluster cluster, ReplayedCluster backup, RestorePlan pl
   }
 
   /** Aborts the Kafka transactions that wrote to a deleted topic, whose copy lacks those writes. */
-  private void abortOpenTransactions() throws RestoreRejectedException {
+  private void abortOpenTransactions() {
     Set<UUID> deletedIds =
         plan.topics().stream()
             .filter(this::isDeleted)
@@ -112,20 +108,13 @@ record TransactionLosses(Cluster cluster, ReplayedCluster backup, RestorePlan pl
     }
   }
 
-  private TransactionReport report(DataGroup group) throws RestoreRejectedException {
+  private TransactionReport report(DataGroup group) {
     var query = new ReportTransactions(/* needsReadBarrier= */ true);
-    return valueOrThrow(
-        ServiceResult.of(() -> LeaderRetry.call(cluster, () -> group.queryLeader(query))));
+    return LeaderRetry.call(cluster, () -> group.queryLeader(query));
   }
 
-  private void submit(DataGroup group, TransactionCommand command) throws RestoreRejectedException {
-    var _ =
-        valueOrThrow(
-            ServiceResult.of(
-                () ->
-                    LeaderRetry.call(
-                        cluster,
-                        () -> ServiceResult.ofVoid(() -> trySubmit(group, command)).orThrow())));
+  private void submit(DataGroup group, TransactionCommand command) {
+    LeaderRetry.run(cluster, () -> trySubmit(group, command));
   }
 
   private static void trySubmit(DataGroup group, TransactionCommand command) {

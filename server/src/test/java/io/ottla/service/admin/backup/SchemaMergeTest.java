@@ -20,7 +20,6 @@ import io.ottla.state.schema.SchemaDefinition.Reference;
 import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.state.schema.SubjectSettings;
 import io.ottla.state.schema.SubjectVersion;
-import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -32,7 +31,7 @@ class SchemaMergeTest {
   private static final List<String> SUBJECTS = List.of("live-value", "t-value", "common", "other");
 
   @Test
-  void randomMergesKeepIdsAndReferencesAndCanBeResumed() throws IOException {
+  void randomMergesKeepIdsAndReferencesAndCanBeResumed() {
     for (int seed = 0; seed < 200; seed++) {
       Random random = new Random(seed);
       SchemaRegistry source = randomCluster(random).schemas();
@@ -78,7 +77,7 @@ class SchemaMergeTest {
   }
 
   @Test
-  void deletedSubjectGetsItsVersionsBack() throws IOException {
+  void deletedSubjectGetsItsVersionsBack() {
     ClusterView backup = add(emptyCluster(), "t-value", 1, "a", List.of());
     ClusterView deleted =
         change(backup, new SchemaChange.DeleteVersions("t-value", List.of(1), false));
@@ -104,8 +103,7 @@ class SchemaMergeTest {
         .hasMessageContaining(StateKind.SCHEMAS.remedy());
   }
 
-  private static SchemaMerge mergeAll(SchemaRegistry source, ClusterView target)
-      throws IOException {
+  private static SchemaMerge mergeAll(SchemaRegistry source, ClusterView target) {
     SchemaMerge merge = new SchemaMerge(source, target);
     merge.addAll();
     for (SubjectVersion version : source.versions().toList()) {

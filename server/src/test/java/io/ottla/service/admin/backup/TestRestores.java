@@ -15,21 +15,18 @@ public record TestRestores(RestoreBackup service) {
   public ServiceResult<JsonNode> cluster(
       BackupSelector selector, boolean takesOver, boolean isDrill, RestoreProgress listener) {
     var request = new RestoreBackup.ClusterRequest(takesOver, isDrill, false, false);
-    return awaitEnd(
-        ServiceResult.of(() -> service.restoreCluster(selector, request, false, listener)));
+    return ServiceResult.of(
+        () -> awaitEnd(service.restoreCluster(selector, request, false, listener)));
   }
 
   public ServiceResult<JsonNode> topics(
       BackupSelector selector, RestoreBackup.RestoreRequest request, RestoreProgress listener) {
-    return awaitEnd(
-        ServiceResult.of(() -> service.restoreTopics(selector, request, false, listener)));
+    return ServiceResult.of(
+        () -> awaitEnd(service.restoreTopics(selector, request, false, listener)));
   }
 
-  private ServiceResult<JsonNode> awaitEnd(ServiceResult<RestoreStatus> started) {
-    return started.then(status -> awaitEnd(status.record().id()));
-  }
-
-  private ServiceResult<JsonNode> awaitEnd(UUID id) {
+  private JsonNode awaitEnd(RestoreStatus started) {
+    UUID id = started.record().id();
     RestoreRecord record =
         await()
             .until(
@@ -40,8 +37,9 @@ public record TestRestores(RestoreBackup service) {
                         .filter(RestoreRecord::hasEnded),
                 Optional::isPresent)
             .orElseThrow();
-    return record.failure().isPresent()
-        ? ServiceResult.rejected(record.failure().get().toError())
-        : ServiceResult.ok(Api.parse(record.report().orElseThrow()));
+    if (record.failure().isPresent()) {
+      throw record.failure().get().toError().exception();
+    }
+    return Api.parse(record.report().orElseThrow());
   }
 }

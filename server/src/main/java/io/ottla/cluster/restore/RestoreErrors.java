@@ -5,7 +5,6 @@ import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.platform.codec.CorruptEntryException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.replication.copy.DiskReserveException;
 import io.ottla.storage.bucket.BucketException;
@@ -14,39 +13,18 @@ import io.ottla.storage.segment.BucketUnavailableException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 
-/** Ends a restore, verification or copy with an error for the client. */
-public final class RestoreRejectedException extends IOException {
-  private static final long serialVersionUID = 1L;
-
+/** Translates the I/O failures of a restore, verification or copy for the client. Stateless. */
+public final class RestoreErrors {
   /** Ends the message about a damaged segment. */
   static final String ACCEPT_LOSS_HINT =
       ". A restore with accept_loss (--accept-loss) leaves out damaged events";
 
-  private final transient ServiceError error;
+  private RestoreErrors() {}
 
-  public RestoreRejectedException(ServiceError error) {
-    super(error.detail());
-    this.error = error;
-  }
-
-  public RestoreRejectedException(ErrorCode code, String detail) {
-    this(ServiceError.of(code, detail));
-  }
-
-  /** Returns the value of a result, or throws its error. */
-  public static <T> T valueOrThrow(ServiceResult<T> result) throws RestoreRejectedException {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T>(ServiceError error) ->
-          throw new RestoreRejectedException(error);
-    };
-  }
-
-  /** Translates any failure for the client. An unreachable bucket is never reported as damage. */
-  public static ServiceError errorOf(IOException failure) {
+  /** Returns the error for a failure. An unreachable bucket is never reported as damage. */
+  public static ServiceError of(IOException failure) {
     String message = String.valueOf(failure.getMessage());
     return switch (failure) {
-      case RestoreRejectedException rejected -> rejected.error;
       case DamagedArchiveException _,
           LostReplicaException _,
           CorruptBatchException _,
