@@ -6,11 +6,13 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.state.datagroup.LeaderReplica;
+import io.ottla.state.group.model.GroupView;
 import io.ottla.state.metadata.Consumer;
 import io.ottla.state.metadata.Topic;
+import java.util.List;
 import java.util.Optional;
 
 /** Looks up consumers and topics in the cluster metadata. Thread-safe. */
@@ -32,14 +34,18 @@ public final class ConsumerLookup {
       return Long.toString(consumer.id());
     }
 
+    /** Returns the topics of the consumer's subscription; none if it is not in its group. */
+    public List<String> subscribedTopics(GroupView groups) {
+      return groups
+          .group(consumer.group())
+          .flatMap(group -> group.member(memberId()))
+          .map(member -> member.subscription().topics())
+          .orElse(List.of());
+    }
+
     /** Looks up a topic, and checks that the principal may access it in the consumer's group. */
     public Topic topic(String name) {
-      Optional<ServiceError> forbidden =
-          ServiceResult.errorOf(
-              () -> authorization.checkTopic(cluster.name(), name, Optional.of(consumer.group())));
-      if (forbidden.isPresent()) {
-        throw forbidden.get().exception();
-      }
+      authorization.checkTopic(cluster.name(), name, Optional.of(consumer.group()));
       return ConsumerLookup.topic(cluster, name);
     }
   }
@@ -53,70 +59,56 @@ public final class ConsumerLookup {
     Optional<ServingCluster> cluster = resolver.clusterForClientId(consumerId);
     if (cluster.isEmpty()) {
       resolver.confirmClusters(Optional.empty());
-      throw (resolver.clusterForClientId(consumerId).isEmpty()
-              ? notFound(consumerId)
-              : ServiceError.of(ErrorCode.NOT_READY, "this node is still catching up"))
-          .exception();
+      throw resolver.clusterForClientId(consumerId).isEmpty()
+          ? notFound(consumerId)
+          : new ServiceException(ErrorCode.NOT_READY, "this node is still catching up");
     }
     boolean isViewCurrent = cluster.get().canResolve(view -> view.consumer(consumerId).isPresent());
     Optional<Consumer> consumer = cluster.get().view().consumer(consumerId);
-    if (consumer.isPresent()) {
-      ConsumerRef consumerRef =
-          new ConsumerRef(cluster.get(), consumer.get(), resolver.authorization());
-      if (!passesOwnerCheck(consumerRef)) {
-        throw forbidden(consumerRef).exception();
-      }
-      return consumerRef.authorization().isUnlimited()
-          ? consumerRef
-          : LeaderRetry.call(consumerRef.cluster(), () -> authorize(consumerRef));
+    if (consumer.isEmpty()) {
+      throw isViewCurrent ? notFound(consumerId) : cluster.get().staleViewError().exception();
     }
-    throw (isViewCurrent ? notFound(consumerId) : cluster.get().staleViewError()).exception();
-  }
-
-  /** Only its owner and operators may use a consumer. Describing it depends on its group alone. */
-  private static boolean passesOwnerCheck(ConsumerRef consumerRef) {
-    AuthorizationContext authorization = consumerRef.authorization();
-    return authorization.action() == Action.DESCRIBE
-        || authorization.allowsObjectOf(consumerRef.consumer().owner());
+    AuthorizationContext authorization = resolver.authorization();
+    var consumerRef = new ConsumerRef(cluster.get(), consumer.get(), authorization);
+    // Only its owner and operators may use a consumer. Describing it depends on its group alone.
+    if (authorization.action() != Action.DESCRIBE
+        && !authorization.allowsObjectOf(consumer.get().owner())) {
+      throw forbidden(consumerRef);
+    }
+    if (!authorization.isUnlimited()) {
+      LeaderRetry.run(cluster.get(), () -> authorize(consumerRef));
+    }
+    return consumerRef;
   }
 
   /** Consumer ids are easy to guess, so the error names neither the group nor the topics. */
-  private static ServiceError forbidden(ConsumerRef consumerRef) {
+  private static ServiceException forbidden(ConsumerRef consumerRef) {
     boolean isOwner = consumerRef.authorization().owner().equals(consumerRef.consumer().owner());
     String detail =
         isOwner
             ? "missing permission for the group or a topic of consumer %s"
             : "consumer %s belongs to another owner; create your own consumer";
-    return ServiceError.of(ErrorCode.FORBIDDEN, detail.formatted(consumerRef.memberId()));
+    return new ServiceException(ErrorCode.FORBIDDEN, detail.formatted(consumerRef.memberId()));
   }
 
   /**
    * Authorizes access to the consumer's group and topics. Requires a local leader of the group
    * coordinator, which stores the subscription.
    */
-  private static ConsumerRef authorize(ConsumerRef consumerRef) {
+  private static void authorize(ConsumerRef consumerRef) {
     ServingCluster cluster = consumerRef.cluster();
     String group = consumerRef.consumer().group();
     if (!consumerRef.authorization().allowsGroup(cluster, group)) {
-      throw forbidden(consumerRef).exception();
+      throw forbidden(consumerRef);
     }
     Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, group).localLeader();
     if (leader.isEmpty()) {
       throw CoordinatorErrors.noCoordinator(cluster, group).exception();
     }
-    return leader
-        .get()
-        .groups()
-        .group(group)
-        .flatMap(groupState -> groupState.member(consumerRef.memberId()))
-        .map(member -> member.subscription().topics())
-        .flatMap(
-            topics ->
-                ServiceResult.errorOf(
-                    () -> consumerRef.authorization().checkTopics(cluster.name(), topics, group)))
-        .map(_ -> ServiceResult.<ConsumerRef>rejected(forbidden(consumerRef)))
-        .orElseGet(() -> ServiceResult.ok(consumerRef))
-        .orThrow();
+    List<String> topics = consumerRef.subscribedTopics(leader.get().groups());
+    if (!consumerRef.authorization().allowsTopicsInGroup(cluster.name(), topics, group)) {
+      throw forbidden(consumerRef);
+    }
   }
 
   /**
@@ -129,18 +121,15 @@ public final class ConsumerLookup {
     if (topic.isPresent()) {
       return topic.get();
     }
-    throw (isViewCurrent
-            ? ServiceError.of(
-                ErrorCode.TOPIC_NOT_FOUND,
-                "topic "
-                    + ServiceError.abbreviate(name)
-                    + " does not exist in cluster "
-                    + cluster.name())
-            : cluster.staleViewError())
-        .exception();
+    if (!isViewCurrent) {
+      throw cluster.staleViewError().exception();
+    }
+    throw new ServiceException(
+        ErrorCode.TOPIC_NOT_FOUND,
+        "topic " + ServiceError.abbreviate(name) + " does not exist in cluster " + cluster.name());
   }
 
-  /** Returns an error if the topic has no such partition. */
+  /** Throws {@code PARTITION_OUT_OF_RANGE} if the topic has no such partition. */
   public static void validatePartition(Topic topic, int partition) {
     if (!topic.hasPartition(partition)) {
       throw ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition)
@@ -148,8 +137,8 @@ public final class ConsumerLookup {
     }
   }
 
-  private static ServiceError notFound(long consumerId) {
-    return ServiceError.of(
+  private static ServiceException notFound(long consumerId) {
+    return new ServiceException(
         ErrorCode.CONSUMER_NOT_FOUND, "consumer " + consumerId + " does not exist");
   }
 }

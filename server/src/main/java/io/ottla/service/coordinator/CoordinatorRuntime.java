@@ -9,7 +9,7 @@ import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Owner;
@@ -233,7 +233,6 @@ public final class CoordinatorRuntime {
   Duration timeUntilDue() {
     if (!requestTracker.isIdle()) {
       // Requests may change the deadlines at any time.
-
       return Duration.ZERO;
     }
     synchronized (lock) {
@@ -244,9 +243,14 @@ public final class CoordinatorRuntime {
     }
   }
 
-  /** Like {@link #decide}, but does not wait for a leader. */
-  <T> GrantedValue<T> decideNow(Function<DecisionContext, Decision<T>> operation) {
-    return decide(Optional.empty(), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation);
+  /** Like {@link #decide}, but does not wait for a leader, and returns empty if it is rejected. */
+  <T> Optional<T> tryDecideNow(Function<DecisionContext, Decision<T>> operation) {
+    try {
+      return Optional.of(
+          decide(Optional.empty(), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation).value());
+    } catch (ServiceException e) {
+      return Optional.empty();
+    }
   }
 
   /**
@@ -256,9 +260,8 @@ public final class CoordinatorRuntime {
   public <T> T decide(
       ActiveCoordinator expected, Function<DecisionContext, Decision<T>> operation) {
     requestTracker.markActive();
-    GrantedValue<T> granted =
-        decide(Optional.of(expected), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation);
-    return granted.value();
+    return decide(Optional.of(expected), Owner.ANONYMOUS, CommitTransaction.EMPTY, operation)
+        .value();
   }
 
   /**
@@ -382,15 +385,14 @@ public final class CoordinatorRuntime {
     return switch (decision.outcome()) {
       case Decision.Denied<T>(GroupError error) ->
           throw CoordinatorErrors.toServiceError(error, cluster.view()).exception();
-      case Decision.Granted<T>(T value) -> {
-        yield switch (pendingBatch == null ? BatchOutcome.COMMITTED : pendingBatch.await()) {
-          case COMMITTED -> new GrantedValue<>(value, coordinator);
-          // Nothing was written. NO_LEADER makes a caller that waits for a leader retry the
-          // operation.
-          case REJECTED -> throw (mayRetry ? noLeader() : coordinatorChanged()).exception();
-          case UNKNOWN -> throw coordinatorChanged().exception();
-        };
-      }
+      case Decision.Granted<T>(T value) ->
+          switch (pendingBatch == null ? BatchOutcome.COMMITTED : pendingBatch.await()) {
+            case COMMITTED -> new GrantedValue<>(value, coordinator);
+            // Nothing was written. NO_LEADER makes a caller that waits for a leader retry the
+            // operation.
+            case REJECTED -> throw (mayRetry ? noLeader() : coordinatorChanged()).exception();
+            case UNKNOWN -> throw coordinatorChanged().exception();
+          };
     };
   }
 
@@ -662,14 +664,15 @@ public final class CoordinatorRuntime {
             > view.limits().of(StateKind.CONSUMER_GROUPS) / 2;
   }
 
-  /** Returns an error if the cluster was deleted. */
+  /** Throws {@code CLUSTER_NOT_FOUND} if the cluster was deleted. */
   public void checkClusterDeleted() {
     DeletionChecks.checkCluster(resolver, cluster);
   }
 
   private ServiceError noLeader() {
-    return ServiceResult.errorOf(() -> checkClusterDeleted())
-        .orElseGet(() -> CoordinatorErrors.noLeader("the group coordinator"));
+    return resolver.serves(cluster)
+        ? CoordinatorErrors.noLeader("the group coordinator")
+        : DeletionChecks.clusterDeleted(cluster);
   }
 
   private static ServiceError coordinatorChanged() {

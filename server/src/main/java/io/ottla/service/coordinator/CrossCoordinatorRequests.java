@@ -9,7 +9,6 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.GroupRequest.OffsetToCommit;
@@ -45,13 +44,7 @@ public final class CrossCoordinatorRequests {
   private record RestoreGroupRequest(String cluster, String group, List<RestoredCommit> commits)
       implements NodeQuery<RestoreGroupResponse> {}
 
-  private record RestoreGroupResponse(Optional<ErrorCode> errorCode, String detail) {
-    void toResult() {
-      if (errorCode.isPresent()) {
-        throw new ServiceException(errorCode.get(), detail);
-      }
-    }
-  }
+  private record RestoreGroupResponse(Optional<ErrorCode> errorCode, String detail) {}
 
   @JsonTypeName("members_last_seen")
   private record LastSeenRequest(String cluster, int dataGroup, List<MemberKey> members)
@@ -70,12 +63,13 @@ public final class CrossCoordinatorRequests {
         .peerQueries()
         .registerHandler(
             LastSeenRequest.class,
-            request ->
-                switch (ServiceResult.of(() -> localLastSeen(request))) {
-                  case ServiceResult.Ok<LastSeenResponse>(var response) -> response;
-                  case ServiceResult.Rejected<LastSeenResponse>(var error) ->
-                      throw new IOException(error.detail());
-                });
+            request -> {
+              try {
+                return localLastSeen(request);
+              } catch (ServiceException e) {
+                throw new IOException(e.error().detail());
+              }
+            });
   }
 
   /**
@@ -88,12 +82,14 @@ public final class CrossCoordinatorRequests {
     LeaderRetry.callAcrossCoordinators(
         cluster,
         () -> {
-          ServiceResult<RestoreGroupResponse> response =
+          RestoreGroupResponse response =
               dataGroup.hasRemoteLeader()
-                  ? ServiceResult.of(
-                      () -> resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request))
-                  : ServiceResult.ok(restoreLocally(request));
-          return response.then(arg0 -> ServiceResult.ofVoid(() -> arg0.toResult())).orThrow();
+                  ? resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request)
+                  : restoreLocally(request);
+          if (response.errorCode().isPresent()) {
+            throw new ServiceException(response.errorCode().get(), response.detail());
+          }
+          return response;
         },
         () -> true);
   }
@@ -111,24 +107,18 @@ public final class CrossCoordinatorRequests {
     }
     var reset = new GroupRequest.Reset(request.group(), targets, true);
     LogBounds restoredBounds = partition -> Optional.ofNullable(bounds.get(partition));
-    ServiceResult<?> result =
-        ServiceResult.of(() -> resolver.cluster(Optional.of(request.cluster())))
-            .then(
-                cluster ->
-                    cluster.awaitCurrentView()
-                        ? ServiceResult.of(
-                            () ->
-                                coordinators
-                                    .runtimeFor(cluster, request.group())
-                                    .decide(
-                                        context ->
-                                            context
-                                                .http()
-                                                .reset(reset, restoredBounds, context.nowMs())))
-                        : ServiceResult.rejected(CoordinatorErrors.metadataUnavailable(cluster)));
-    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
-        ? new RestoreGroupResponse(Optional.of(error.code()), error.detail())
-        : new RestoreGroupResponse(Optional.empty(), "");
+    try {
+      ServingCluster cluster = resolver.cluster(Optional.of(request.cluster()));
+      if (!cluster.awaitCurrentView()) {
+        throw CoordinatorErrors.metadataUnavailable(cluster).exception();
+      }
+      coordinators
+          .runtimeFor(cluster, request.group())
+          .decide(context -> context.http().reset(reset, restoredBounds, context.nowMs()));
+      return new RestoreGroupResponse(Optional.empty(), "");
+    } catch (ServiceException e) {
+      return new RestoreGroupResponse(Optional.of(e.code()), e.error().detail());
+    }
   }
 
   /**
@@ -138,37 +128,28 @@ public final class CrossCoordinatorRequests {
   public Map<MemberKey, Long> lastSeenMs(
       ServingCluster cluster, DataGroup dataGroup, Collection<MemberKey> members) {
     var request = new LastSeenRequest(cluster.name(), dataGroup.number(), List.copyOf(members));
-    ServiceResult<LastSeenResponse> response =
+    LastSeenResponse lastSeen =
         dataGroup.hasRemoteLeader()
-            ? ServiceResult.of(
-                () -> resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request))
-            : ServiceResult.of(() -> localLastSeen(request));
-    LastSeenResponse lastSeen = response.orThrow();
+            ? resolver.peerQueries().call(dataGroup.leaderNode().orElse(0), request)
+            : localLastSeen(request);
     return IntStream.range(0, lastSeen.members().size())
         .boxed()
         .collect(Collectors.toMap(lastSeen.members()::get, lastSeen.timesMs()::get));
   }
 
   private LastSeenResponse localLastSeen(LastSeenRequest request) {
-    ServiceResult<Map<MemberKey, Long>> result =
-        ServiceResult.of(() -> resolver.cluster(Optional.of(request.cluster())))
-            .then(
-                cluster ->
-                    ServiceResult.of(
-                        () ->
-                            coordinators
-                                .runtimeFor(cluster, cluster.dataGroup(request.dataGroup()))
-                                .decide(
-                                    context ->
-                                        context
-                                            .coordinators()
-                                            .lastSeenMs(request.members(), context.nowMs()))))
-            .then(granted -> ServiceResult.ok(granted.value()));
-    // The request spans several coordinators, so an error must not cause it to be forwarded.
-    Map<MemberKey, Long> lastSeen =
-        result
-            .mapError(error -> ServiceError.of(ErrorCode.NO_LEADER, error.detail()).retrySoon())
-            .orThrow();
-    return new LastSeenResponse(List.copyOf(lastSeen.keySet()), List.copyOf(lastSeen.values()));
+    try {
+      ServingCluster cluster = resolver.cluster(Optional.of(request.cluster()));
+      Map<MemberKey, Long> lastSeen =
+          coordinators
+              .runtimeFor(cluster, cluster.dataGroup(request.dataGroup()))
+              .decide(
+                  context -> context.coordinators().lastSeenMs(request.members(), context.nowMs()))
+              .value();
+      return new LastSeenResponse(List.copyOf(lastSeen.keySet()), List.copyOf(lastSeen.values()));
+    } catch (ServiceException e) {
+      // The request spans several coordinators, so an error must not cause it to be forwarded.
+      throw ServiceError.of(ErrorCode.NO_LEADER, e.error().detail()).retrySoon().exception();
+    }
   }
 }

@@ -15,23 +15,25 @@ import java.util.UUID;
 public final class DeletionChecks {
   private DeletionChecks() {}
 
-  /** Returns an error if the cluster was deleted. */
+  /** Throws {@code CLUSTER_NOT_FOUND} if the cluster was deleted. */
   public static void checkCluster(TopicResolver resolver, ServingCluster cluster) {
     if (!resolver.serves(cluster)) {
-      throw ServiceError.of(
-              ErrorCode.CLUSTER_NOT_FOUND, "cluster " + cluster.name() + " was deleted")
-          .inField("cluster")
-          .exception();
+      throw clusterDeleted(cluster).exception();
     }
   }
 
+  static ServiceError clusterDeleted(ServingCluster cluster) {
+    return ServiceError.of(
+            ErrorCode.CLUSTER_NOT_FOUND, "cluster " + cluster.name() + " was deleted")
+        .inField("cluster");
+  }
+
   /**
-   * Returns an error if the topic with this id was deleted. Returns empty if the metadata may be
-   * stale.
+   * Throws {@code TOPIC_NOT_FOUND} if the topic with this id was deleted. Passes if the metadata
+   * may be stale.
    */
   public static void checkTopic(ServingCluster cluster, UUID id, String name) {
     if (cluster.view().topic(id).isPresent()) {
-
       return;
     }
     boolean isViewCurrent = cluster.isViewCurrent();
@@ -41,8 +43,8 @@ public final class DeletionChecks {
   }
 
   /**
-   * Returns an error if all of these topics were deleted. Returns empty if {@code names} is empty
-   * or the metadata may be stale.
+   * Throws {@code TOPIC_NOT_FOUND} if all of these topics were deleted. Passes if {@code names} is
+   * empty or the metadata may be stale.
    */
   public static void checkAnyTopicExists(ServingCluster cluster, Collection<String> names) {
     boolean isViewCurrent = cluster.isViewCurrent();

@@ -5,14 +5,11 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
-import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.produce.Partitioner;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.RemovedMembers;
@@ -24,11 +21,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -197,87 +196,85 @@ public final class GroupCoordinators implements AutoCloseable {
       return;
     }
     try {
-      ServiceResult<GrantedValue<RemovedMembers>> result =
-          ServiceResult.of(
-              () ->
-                  runtime.decideNow(
-                      context ->
-                          context
-                              .http()
-                              .tick(
-                                  context.topics(),
-                                  context.nowMs(),
-                                  runtime.isUnderPressure(),
-                                  context.ageMs())));
-      if (result
-          instanceof
-          ServiceResult.Ok<GrantedValue<RemovedMembers>>(GrantedValue<RemovedMembers> granted)) {
-        granted.value().members().forEach(member -> deleteConsumer(cluster, member));
-      }
-      ServiceResult.of(
-          () ->
-              runtime.decideNow(
-                  context ->
-                      context
-                          .coordinators()
-                          .tick(
-                              context.topics(),
-                              context.nowMs(),
-                              runtime.isUnderPressure(),
-                              context.ageMs())));
+      Optional<RemovedMembers> removed =
+          runtime.tryDecideNow(
+              context ->
+                  context
+                      .http()
+                      .tick(
+                          context.topics(),
+                          context.nowMs(),
+                          runtime.isUnderPressure(),
+                          context.ageMs()));
+      removed
+          .map(RemovedMembers::members)
+          .orElse(List.of())
+          .forEach(member -> deleteConsumer(cluster, member));
+      runtime.tryDecideNow(
+          context ->
+              context
+                  .coordinators()
+                  .tick(
+                      context.topics(),
+                      context.nowMs(),
+                      runtime.isUnderPressure(),
+                      context.ageMs()));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to expire consumer sessions: cluster={}", cluster.name(), e);
     }
   }
 
-  /** Deletes the consumer of a member that was removed from its group. */
+  /** Deletes the consumer of a member that was removed from its group. Ignores rejections. */
   public void deleteConsumer(ServingCluster cluster, MemberKey member) {
     LOG.info("deleting consumer: group={} consumer={}", member.group(), member.memberId());
-    ServiceResult.of(
-        () -> ConsumerRegistration.unregister(cluster, Long.parseLong(member.memberId())));
+    try {
+      ConsumerRegistration.unregister(cluster, Long.parseLong(member.memberId()));
+    } catch (ServiceException e) {
+      // It is deleted later, as an orphan.
+    }
     // A concurrent poll may have rejoined the group. Now that the consumer is unregistered, no new
     // poll can.
-    ServiceResult.ofVoid(() -> leave(cluster, member));
+    try {
+      leave(cluster, member);
+    } catch (ServiceException e) {
+      // If it has rejoined, it expires with its session.
+    }
   }
 
   /**
-   * Returns the result of a request that created a consumer, and deletes the consumer
-   * asynchronously if the request failed, since the client never receives its id. If the request
-   * must be forwarded to another node, the consumer is kept and its id is attached to the error.
+   * Runs the rest of a request that created a consumer, and deletes the consumer asynchronously if
+   * the request is rejected, since the client never receives its id. If the request must be
+   * forwarded to another node, the consumer is kept and its id is attached to the error.
    */
-  public <T> T deleteConsumerOnError(ConsumerRef newConsumer, ServiceResult<T> result) {
-    if (result instanceof ServiceResult.Rejected<T>(ServiceError error)) {
+  public <T> T deleteConsumerOnError(ConsumerRef newConsumer, Supplier<T> request) {
+    try {
+      return request.get();
+    } catch (ServiceException e) {
+      ServingCluster cluster = newConsumer.cluster();
       String group = newConsumer.consumer().group();
-      if (error.requiresForwarding()) {
-        throw error
-            .with(
-                new ErrorDetail.ForwardToNode(
-                    dataGroupOf(newConsumer.cluster(), group)::leaderNode,
-                    OptionalLong.of(newConsumer.consumer().id())))
-            .exception();
+      if (e.error().requiresForwarding()) {
+        var target =
+            new ErrorDetail.ForwardToNode(
+                dataGroupOf(cluster, group)::leaderNode,
+                OptionalLong.of(newConsumer.consumer().id()));
+        throw e.error().with(target).exception();
       }
-      Thread.ofVirtual()
-          .name("delete-consumer")
-          .start(
-              () ->
-                  deleteConsumer(
-                      newConsumer.cluster(), new MemberKey(group, newConsumer.memberId())));
+      var member = new MemberKey(group, newConsumer.memberId());
+      Thread.ofVirtual().name("delete-consumer").start(() -> deleteConsumer(cluster, member));
+      throw e;
     }
-    return result.orThrow();
   }
 
   /** Removes a member from its group. Also succeeds if it never joined or has already left. */
   public void leave(ServingCluster cluster, MemberKey member) {
     var leave = new GroupRequest.Leave(member.group(), member.memberId());
-    ServiceResult<Done> result =
-        ServiceResult.of(
-                () ->
-                    runtimeFor(cluster, member.group())
-                        .decide(context -> context.http().leave(leave, context.topics())))
-            .then(_ -> ServiceResult.ok(Done.DONE));
-    if (!(result instanceof ServiceResult.Rejected<Done>(ServiceError error))
-        || error.code() != ErrorCode.NOT_ASSIGNED && error.code() != ErrorCode.GROUP_PROTOCOL) {
-      result.orThrow();
+    try {
+      runtimeFor(cluster, member.group())
+          .decide(context -> context.http().leave(leave, context.topics()));
+    } catch (ServiceException e) {
+      if (e.code() != ErrorCode.NOT_ASSIGNED && e.code() != ErrorCode.GROUP_PROTOCOL) {
+        throw e;
+      }
     }
   }
 

@@ -2,7 +2,7 @@ package io.ottla.service.coordinator;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Consumer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,9 +38,10 @@ final class OrphanConsumerCleaner {
       }
     }
     for (long id : orphanIds) {
-      if (ServiceResult.of(() -> ConsumerRegistration.unregister(cluster, id))
-          instanceof ServiceResult.Rejected<?>) {
-        return;
+      try {
+        ConsumerRegistration.unregister(cluster, id);
+      } catch (ServiceException e) {
+        return; // the next pass retries
       }
       LOG.info("deleted orphan consumer: cluster={} consumer={}", cluster.name(), id);
     }
