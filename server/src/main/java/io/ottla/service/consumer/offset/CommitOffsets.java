@@ -7,7 +7,6 @@ import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.CommitResult.Committed;
 import io.ottla.service.coordinator.ConsumerLookup;
@@ -82,24 +81,18 @@ public final class CommitOffsets {
   public CommitResult commit(CommitRequest request) {
     long startNanos = System.nanoTime();
     try {
-      return execute(request);
+      return switch (request) {
+        case CommitRequest.ByConsumer commit -> execute(plan(commit));
+        case CommitRequest.PartOfResponse part -> execute(planPart(part));
+        case CommitRequest.Reset reset -> resetOffsets.reset(reset);
+      };
     } finally {
       latencyNanos.addSince(startNanos);
     }
   }
 
-  private CommitResult execute(CommitRequest request) {
-    return switch (request) {
-      case CommitRequest.ByConsumer commit -> execute(plan(commit));
-      case CommitRequest.PartOfResponse part -> execute(planPart(part));
-      case CommitRequest.Reset reset -> resetOffsets.reset(reset);
-    };
-  }
-
   private static CommitResult execute(PlannedCommit plan) {
-    CoordinatorRuntime.GrantedValue<GroupReply.Committed> granted =
-        plan.runtime().decide(plan.operation());
-    return plan.result(granted.value());
+    return plan.result(plan.runtime().decide(plan.operation()).value());
   }
 
   /**
@@ -132,10 +125,7 @@ public final class CommitOffsets {
     ConsumerRef consumerRef = consumerLookup.find(request.consumerId());
     return switch (request) {
       case CommitRequest.Position _ -> planPosition(consumerRef);
-      case CommitRequest.UpToCursor(_, String cursor) -> {
-        Cursor decoded = decode(cursor);
-        yield planCursor(consumerRef, decoded);
-      }
+      case CommitRequest.UpToCursor(_, String cursor) -> planCursor(consumerRef, decode(cursor));
       case CommitRequest.Offsets(_, List<PartitionOffset> offsets) ->
           planOffsets(consumerRef, offsets);
     };
@@ -155,32 +145,27 @@ public final class CommitOffsets {
 
   private PlannedCommit planPart(CommitRequest.PartOfResponse request) {
     ConsumerRef consumerRef = consumerLookup.find(request.consumerId());
-    Cursor cursorTmp0 = decode(request.cursor());
-    SortedMap<TopicPartition, OffsetToCommit> targets =
-        ServiceResult.of(() -> resolveFor(consumerRef, request.offsets()))
-            .mapError(CommitOffsets::missingAsNotAssigned)
-            .orThrow();
-    Cursor cursor = narrow(cursorTmp0, targets);
-    return planCursor(consumerRef, cursor);
-  }
-
-  /** The topic of a response may since have been deleted, or recreated with fewer partitions. */
-  private static ServiceError missingAsNotAssigned(ServiceError error) {
-    return error.code() == ErrorCode.TOPIC_NOT_FOUND
-            || error.code() == ErrorCode.PARTITION_OUT_OF_RANGE
-        ? ServiceError.of(ErrorCode.NOT_ASSIGNED, error.detail())
-        : error;
+    Cursor cursor = decode(request.cursor());
+    SortedMap<TopicPartition, OffsetToCommit> targets;
+    try {
+      targets = resolveFor(consumerRef, request.offsets());
+    } catch (ServiceException e) {
+      // The topic of a response may since have been deleted, or recreated with fewer partitions.
+      if (e.code() == ErrorCode.TOPIC_NOT_FOUND || e.code() == ErrorCode.PARTITION_OUT_OF_RANGE) {
+        throw new ServiceException(ErrorCode.NOT_ASSIGNED, e.error().detail());
+      }
+      throw e;
+    }
+    return planCursor(consumerRef, narrow(cursor, targets));
   }
 
   private static Cursor decode(String text) {
-    return Cursor.decode(text)
-        .map(ServiceResult::ok)
-        .orElseGet(
-            () ->
-                ServiceResult.rejected(
-                    ServiceError.invalid(
-                        "cursor", "invalid cursor: use one from an earlier response")))
-        .orThrow();
+    Optional<Cursor> cursor = Cursor.decode(text);
+    if (cursor.isEmpty()) {
+      throw ServiceError.invalid("cursor", "invalid cursor: use one from an earlier response")
+          .exception();
+    }
+    return cursor.get();
   }
 
   /** Returns a cursor with only these offsets, and with the epochs in which they were delivered. */
@@ -262,13 +247,7 @@ public final class CommitOffsets {
       throw CoordinatorErrors.noCoordinator(consumerRef.cluster(), consumerRef.consumer().group())
           .exception();
     }
-    List<String> subscribed =
-        groups
-            .get()
-            .group(consumerRef.consumer().group())
-            .flatMap(group -> group.member(consumerRef.memberId()))
-            .map(member -> member.subscription().topics())
-            .orElse(List.of());
+    List<String> subscribed = consumerRef.subscribedTopics(groups.get());
     if (subscribed.size() != 1) {
       throw ServiceError.invalid(
               "topic", "topic is required unless the consumer subscribes to exactly one topic")
@@ -286,26 +265,18 @@ public final class CommitOffsets {
     SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     for (int i = 0; i < offsets.size(); i++) {
       PartitionOffset offset = offsets.get(i);
-      switch (ServiceResult.of(() -> topicResolver.apply(offset.topic()))) {
-        case ServiceResult.Rejected<Topic>(ServiceError error) -> {
-          throw error.atIndex(i).exception();
+      try {
+        Topic topic = topicResolver.apply(offset.topic());
+        validate(topic, offset);
+        var target =
+            new OffsetToCommit(topic.name(), offset.offset(), offset.metadata().orElse(""));
+        if (targets.put(new TopicPartition(topic.id(), offset.partition()), target) != null) {
+          throw ServiceError.invalid(
+                  "partition", "partition " + offset.partition() + " is listed more than once")
+              .exception();
         }
-        case ServiceResult.Ok<Topic>(Topic topic) -> {
-          Optional<ServiceError> error = ServiceResult.errorOf(() -> validate(topic, offset));
-          String metadata = offset.metadata().orElse("");
-          TopicPartition partition = new TopicPartition(topic.id(), offset.partition());
-          OffsetToCommit target = new OffsetToCommit(topic.name(), offset.offset(), metadata);
-          if (error.isEmpty() && targets.put(partition, target) != null) {
-            error =
-                Optional.of(
-                    ServiceError.invalid(
-                        "partition",
-                        "partition " + offset.partition() + " is listed more than once"));
-          }
-          if (error.isPresent()) {
-            throw error.get().atIndex(i).exception();
-          }
-        }
+      } catch (ServiceException e) {
+        throw e.error().atIndex(i).exception();
       }
     }
     return targets;

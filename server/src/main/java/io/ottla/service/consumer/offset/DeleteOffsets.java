@@ -6,7 +6,6 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
-import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
@@ -52,13 +51,13 @@ public final class DeleteOffsets {
       partitions.put(new TopicPartition(topic.id(), i), topic.name());
     }
     OffsetAudit.addPartitions(audit, partitions);
-    CoordinatorRuntime.GrantedValue<KafkaGroupReply<List<TopicPartition>>> granted =
+    KafkaGroupReply<List<TopicPartition>> reply =
         coordinators
             .runtimeFor(cluster, group)
-            .decide(context -> context.classic().deleteOffsets(group, partitions, context.nowMs()));
-    switch (granted.value()) {
+            .decide(context -> context.classic().deleteOffsets(group, partitions, context.nowMs()))
+            .value();
+    switch (reply) {
       case KafkaGroupReply.Ready(List<TopicPartition> retained) when retained.isEmpty() -> {}
-
       case KafkaGroupReply.Rejected(KafkaGroupError error)
           when error == KafkaGroupError.UNKNOWN_GROUP ->
           throw DescribeOffsets.groupNotFound(cluster, group).exception();

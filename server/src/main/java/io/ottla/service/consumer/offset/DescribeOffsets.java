@@ -9,7 +9,6 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
@@ -63,8 +62,7 @@ public final class DescribeOffsets {
               resolver.topicForGroup(cluster, topic.get(), Optional.of(group));
           yield describe(topicRef.cluster(), group, Optional.of(topicRef.topic()));
         }
-        ServingCluster servingCluster = resolver.cluster(cluster);
-        yield describe(servingCluster, group, Optional.empty());
+        yield describe(resolver.cluster(cluster), group, Optional.empty());
       }
     };
   }
@@ -133,11 +131,7 @@ public final class DescribeOffsets {
 
   private OffsetsResult progress(
       ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> partitionSelector) {
-    Optional<ServiceError> forbidden =
-        ServiceResult.errorOf(() -> resolver.authorization().checkGroup(cluster, name));
-    if (forbidden.isPresent()) {
-      throw forbidden.get().exception();
-    }
+    resolver.authorization().checkGroup(cluster, name);
     return LeaderRetry.call(
         cluster,
         () -> {

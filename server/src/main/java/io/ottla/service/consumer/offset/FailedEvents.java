@@ -6,7 +6,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
@@ -43,10 +42,8 @@ public final class FailedEvents {
   /** The position of an event. Immutable. */
   public record EventPosition(String topic, int partition, long offset) {
     private TopicPartition partitionIn(Topic resolved) {
-      return ServiceResult.errorOf(() -> ConsumerLookup.validatePartition(resolved, partition))
-          .<ServiceResult<TopicPartition>>map(ServiceResult::rejected)
-          .orElseGet(() -> ServiceResult.ok(new TopicPartition(resolved.id(), partition)))
-          .orThrow();
+      ConsumerLookup.validatePartition(resolved, partition);
+      return new TopicPartition(resolved.id(), partition);
     }
   }
 
@@ -68,45 +65,16 @@ public final class FailedEvents {
    */
   public void report(long consumerId, EventPosition event, String error, Optional<String> cursor) {
     ConsumerRef consumer = new ConsumerLookup(resolver).find(consumerId);
-    TopicPartition partitionTmp1 = event.partitionIn(consumer.topic(event.topic));
-    TopicPartition partitionTmp0 = requireEvent(consumer.cluster(), partitionTmp1, event.offset);
-    commitUpTo(consumerId, event, cursor);
-    TopicPartition partition = partitionTmp0;
-    record(consumer, partition, event.offset, error);
-  }
-
-  private static TopicPartition requireEvent(
-      ServingCluster cluster, TopicPartition partition, long offset) {
-    String name = CoordinatorErrors.describePartition(partition, cluster.view());
-    Optional<LogBounds.Bounds> bounds =
-        LeaderOffsets.awaitConfirmed(cluster, Set.of(partition)).of(partition);
-    if (bounds.isEmpty()) {
-      throw CoordinatorErrors.noLeader(name).exception();
-    }
-    if (offset < bounds.get().startOffset()) {
-      return notBlocked("offset %s of %s was deleted".formatted(offset, name));
-    }
-    if (offset >= bounds.get().endOffset()) {
-      throw new ServiceException(
-          ErrorCode.OFFSET_BEYOND_END, "%s has no event at offset %s".formatted(name, offset));
-    }
-    return partition;
-  }
-
-  private void commitUpTo(long consumerId, EventPosition event, Optional<String> cursor) {
-    if (cursor.isEmpty()) {
-
-      return;
-    }
-    var offset =
-        new PartitionOffset(
-            Optional.of(event.topic), event.partition, event.offset, Optional.empty());
-    commits.commit(new CommitRequest.PartOfResponse(consumerId, cursor.get(), List.of(offset)));
-  }
-
-  private void record(ConsumerRef consumer, TopicPartition partition, long offset, String error) {
     ServingCluster cluster = consumer.cluster();
+    TopicPartition partition = event.partitionIn(consumer.topic(event.topic));
     String name = CoordinatorErrors.describePartition(partition, cluster.view());
+    requireEvent(cluster, partition, name, event.offset);
+    if (cursor.isPresent()) {
+      var offset =
+          new PartitionOffset(
+              Optional.of(event.topic), event.partition, event.offset, Optional.empty());
+      commits.commit(new CommitRequest.PartOfResponse(consumerId, cursor.get(), List.of(offset)));
+    }
     Group group = readGroup(cluster, consumer.consumer().group());
     if (group
         .member(consumer.memberId())
@@ -118,12 +86,30 @@ public final class FailedEvents {
     LogBounds bounds = LeaderOffsets.now(cluster);
     if (group
         .offset(partition)
-        .filter(committed -> bounds.validatedOffset(partition, committed) > offset)
+        .filter(committed -> bounds.validatedOffset(partition, committed) > event.offset)
         .isPresent()) {
-      notBlocked("the group is past offset %s of %s".formatted(offset, name));
-      return;
+      throw notBlocked("the group is past offset %s of %s".formatted(event.offset, name));
     }
-    coordinators.runtimeFor(cluster, group.name()).failures().add(group, partition, offset, error);
+    coordinators
+        .runtimeFor(cluster, group.name())
+        .failures()
+        .add(group, partition, event.offset, error);
+  }
+
+  private static void requireEvent(
+      ServingCluster cluster, TopicPartition partition, String name, long offset) {
+    Optional<LogBounds.Bounds> bounds =
+        LeaderOffsets.awaitConfirmed(cluster, Set.of(partition)).of(partition);
+    if (bounds.isEmpty()) {
+      throw CoordinatorErrors.noLeader(name).exception();
+    }
+    if (offset < bounds.get().startOffset()) {
+      throw notBlocked("offset %s of %s was deleted".formatted(offset, name));
+    }
+    if (offset >= bounds.get().endOffset()) {
+      throw new ServiceException(
+          ErrorCode.OFFSET_BEYOND_END, "%s has no event at offset %s".formatted(name, offset));
+    }
   }
 
   /**
@@ -138,8 +124,7 @@ public final class FailedEvents {
           TopicResolver.TopicRef found =
               resolver.topicForGroup(cluster, event.topic, Optional.of(group));
           audit.in(found.cluster().name());
-          TopicPartition partition = event.partitionIn(found.topic());
-          return skip(found.cluster(), group, partition, event);
+          return skip(found.cluster(), group, event.partitionIn(found.topic()), event);
         });
   }
 
@@ -153,16 +138,15 @@ public final class FailedEvents {
         .find(group, partition)
         .filter(failure -> failure.offset() == event.offset)
         .isEmpty()) {
-      return notBlocked(
+      throw notBlocked(
           "the group has no reported failure of this event; it may be past it already");
     }
     LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, Set.of(partition));
     var next = new OffsetToCommit(event.topic, event.offset + 1, "");
     var skip = new GroupRequest.Skip(name, partition, next);
-    CoordinatorRuntime.GrantedValue<GroupReply.Committed> granted =
-        runtime.decide(context -> context.http().skip(skip, bounds, context.nowMs()));
-    List<CommitResult.Committed> committed = CommitOffsets.committedOffsets(granted.value());
-    return new CommitResult(OptionalLong.empty(), name, committed);
+    GroupReply.Committed reply =
+        runtime.decide(context -> context.http().skip(skip, bounds, context.nowMs())).value();
+    return new CommitResult(OptionalLong.empty(), name, CommitOffsets.committedOffsets(reply));
   }
 
   private Group readGroup(ServingCluster cluster, String name) {
@@ -172,7 +156,7 @@ public final class FailedEvents {
         .group();
   }
 
-  private static <T> T notBlocked(String detail) {
-    throw new ServiceException(ErrorCode.NOT_BLOCKED, detail);
+  private static ServiceException notBlocked(String detail) {
+    return new ServiceException(ErrorCode.NOT_BLOCKED, detail);
   }
 }

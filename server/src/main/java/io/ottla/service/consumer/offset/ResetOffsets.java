@@ -8,13 +8,10 @@ import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.ConsumerRegistration;
-import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.StartOffsets;
 import io.ottla.state.group.GroupReply;
@@ -62,17 +59,23 @@ final class ResetOffsets {
     }
     TopicRef topic =
         resolver.topicForGroup(request.cluster(), request.topic(), Optional.of(request.group()));
-    return resetTopic(topic, request, audit);
-  }
-
-  private CommitResult resetTopic(
-      TopicRef topic, CommitRequest.Reset request, AuditedOperation audit) {
-    audit.in(topic.cluster().name());
-    ConsumerRegistration.checkNotQueue(topic.cluster(), request.group());
+    ServingCluster cluster = topic.cluster();
+    audit.in(cluster.name());
+    ConsumerRegistration.checkNotQueue(cluster, request.group());
     SortedMap<TopicPartition, OffsetToCommit> targets =
-        LeaderRetry.call(topic.cluster(), () -> resolveTargets(topic, request));
+        LeaderRetry.call(cluster, () -> resolveTargets(topic, request));
     OffsetAudit.addOffsets(audit, targets, OffsetToCommit::topic, OffsetToCommit::offset);
-    return reset(topic.cluster(), request, targets);
+    LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, targets.keySet());
+    var reset = new GroupRequest.Reset(request.group(), targets);
+    GroupReply.Committed reply =
+        coordinators
+            .runtimeFor(cluster, request.group())
+            .decideFor(
+                resolver.authorization().owner(),
+                context -> context.http().reset(reset, bounds, context.nowMs()))
+            .value();
+    return new CommitResult(
+        OptionalLong.empty(), request.group(), CommitOffsets.committedOffsets(reply));
   }
 
   /**
@@ -81,10 +84,12 @@ final class ResetOffsets {
    */
   private boolean standaloneConsumerExists(String group) {
     OptionalLong consumerId = Group.implicitConsumerId(group);
-    return consumerId.isPresent()
-        && ServiceResult.of(() -> consumerLookup.find(consumerId.getAsLong()))
-            instanceof ServiceResult.Ok<ConsumerRef>(ConsumerRef consumerRef)
-        && consumerRef.consumer().group().equals(group);
+    try {
+      return consumerId.isPresent()
+          && consumerLookup.find(consumerId.getAsLong()).consumer().group().equals(group);
+    } catch (ServiceException e) {
+      return false;
+    }
   }
 
   private static SortedMap<TopicPartition, OffsetToCommit> resolveTargets(
@@ -111,30 +116,9 @@ final class ResetOffsets {
     LeaderOffsets leaders = LeaderOffsets.now(topicRef.cluster());
     for (int i = 0; i < topic.partitions(); i++) {
       TopicPartition partition = new TopicPartition(topic.id(), i);
-      switch (ServiceResult.of(() -> StartOffsets.resolveOnLeader(leaders, partition, to))) {
-        case ServiceResult.Ok<Long>(Long offset) ->
-            targets.put(partition, new OffsetToCommit(topic.name(), offset, ""));
-        case ServiceResult.Rejected<Long>(var error) -> {
-          throw error.exception();
-        }
-      }
+      long offset = StartOffsets.resolveOnLeader(leaders, partition, to);
+      targets.put(partition, new OffsetToCommit(topic.name(), offset, ""));
     }
     return targets;
-  }
-
-  private CommitResult reset(
-      ServingCluster cluster,
-      CommitRequest.Reset request,
-      SortedMap<TopicPartition, OffsetToCommit> targets) {
-    LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, targets.keySet());
-    GroupRequest.Reset reset = new GroupRequest.Reset(request.group(), targets);
-    CoordinatorRuntime.GrantedValue<GroupReply.Committed> granted =
-        coordinators
-            .runtimeFor(cluster, request.group())
-            .decideFor(
-                resolver.authorization().owner(),
-                context -> context.http().reset(reset, bounds, context.nowMs()));
-    return new CommitResult(
-        OptionalLong.empty(), request.group(), CommitOffsets.committedOffsets(granted.value()));
   }
 }

@@ -3,7 +3,6 @@ package io.ottla.service.consumer.offset;
 import io.ottla.cluster.api.LeaderOffsets;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.SeekResult.PartitionPosition;
 import io.ottla.service.coordinator.ConsumerLookup;
@@ -43,13 +42,18 @@ public final class SeekConsumer {
   /** Sets the consumer's positions, and ends any poll that it has in progress. */
   public SeekResult seek(SeekRequest request) {
     ConsumerRef consumerRef = consumerLookup.find(request.consumerId());
-    return resolveAndSeek(consumerRef, request);
-  }
-
-  private SeekResult resolveAndSeek(ConsumerRef consumerRef, SeekRequest request) {
     SortedMap<TopicPartition, OffsetToCommit> targets =
         LeaderRetry.call(consumerRef.cluster(), () -> resolveTargets(consumerRef, request));
-    return seek(consumerRef, runtimeFor(consumerRef), targets);
+    SortedMap<TopicPartition, Long> offsets = new TreeMap<>();
+    targets.forEach((partition, target) -> offsets.put(partition, target.offset()));
+    CoordinatorRuntime runtime = runtimeFor(consumerRef);
+    LogBounds bounds = LeaderOffsets.awaitConfirmed(consumerRef.cluster(), targets.keySet());
+    String group = consumerRef.consumer().group();
+    var seek = new GroupRequest.Seek(group, consumerRef.memberId(), offsets);
+    Cursor cursor =
+        runtime.decide(context -> context.http().seek(seek, bounds, context.nowMs())).value();
+    runtime.polls().wake(new MemberKey(group, consumerRef.memberId()));
+    return new SeekResult(consumerRef.consumer().id(), group, positions(targets), cursor.encode());
   }
 
   private CoordinatorRuntime runtimeFor(ConsumerRef consumerRef) {
@@ -82,14 +86,8 @@ public final class SeekConsumer {
     LeaderOffsets leaders = LeaderOffsets.now(consumerRef.cluster());
     for (Map.Entry<TopicPartition, Ownership> entry :
         assignedPartitions(consumerRef, groups.get()).entrySet()) {
-      TopicPartition partition = entry.getKey();
-      switch (ServiceResult.of(() -> StartOffsets.resolveOnLeader(leaders, partition, to))) {
-        case ServiceResult.Ok<Long>(Long offset) ->
-            targets.put(partition, new OffsetToCommit(entry.getValue().topic(), offset, ""));
-        case ServiceResult.Rejected<Long>(var error) -> {
-          throw error.exception();
-        }
-      }
+      long offset = StartOffsets.resolveOnLeader(leaders, entry.getKey(), to);
+      targets.put(entry.getKey(), new OffsetToCommit(entry.getValue().topic(), offset, ""));
     }
     return targets;
   }
@@ -103,22 +101,6 @@ public final class SeekConsumer {
     return member
         .map(groupMember -> Membership.of(0, groupMember).assigned())
         .orElse(new TreeMap<>());
-  }
-
-  private static SeekResult seek(
-      ConsumerRef consumerRef,
-      CoordinatorRuntime runtime,
-      SortedMap<TopicPartition, OffsetToCommit> targets) {
-    String group = consumerRef.consumer().group();
-    SortedMap<TopicPartition, Long> offsets = new TreeMap<>();
-    targets.forEach((partition, target) -> offsets.put(partition, target.offset()));
-    LogBounds bounds = LeaderOffsets.awaitConfirmed(consumerRef.cluster(), targets.keySet());
-    var seek = new GroupRequest.Seek(group, consumerRef.memberId(), offsets);
-    CoordinatorRuntime.GrantedValue<Cursor> granted =
-        runtime.decide(context -> context.http().seek(seek, bounds, context.nowMs()));
-    runtime.polls().wake(new MemberKey(group, consumerRef.memberId()));
-    return new SeekResult(
-        consumerRef.consumer().id(), group, positions(targets), granted.value().encode());
   }
 
   private static List<PartitionPosition> positions(
