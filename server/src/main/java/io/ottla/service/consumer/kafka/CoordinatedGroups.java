@@ -6,7 +6,6 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.consumer.DeleteGroup;
@@ -55,15 +54,8 @@ public final class CoordinatedGroups {
    */
   public List<CoordinatedGroup> list(ServingCluster cluster, int dataGroup) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, cluster.dataGroup(dataGroup));
-    CoordinatorRuntime.GrantedValue<SortedMap<String, ClassicDescription>> granted =
-        runtime.decide(context -> context.classic().describeAll(context.nowMs()));
-    return list(cluster, runtime, granted.value());
-  }
-
-  private List<CoordinatedGroup> list(
-      ServingCluster cluster,
-      CoordinatorRuntime runtime,
-      SortedMap<String, ClassicDescription> classic) {
+    SortedMap<String, ClassicDescription> classic =
+        runtime.decide(context -> context.classic().describeAll(context.nowMs())).value();
     SortedMap<String, Group> persisted = new TreeMap<>();
     classic.keySet().forEach(name -> persisted.put(name, Group.empty(name)));
     runtime
@@ -73,8 +65,7 @@ public final class CoordinatedGroups {
         .forEach(group -> persisted.put(group.name(), group));
     AuthorizationContext authorization = describeResolver.authorization();
     persisted.keySet().removeIf(name -> !authorization.allowsGroup(cluster, name));
-    List<CoordinatedGroup> groups = combine(runtime, persisted.values(), classic);
-    return groups.stream()
+    return combine(runtime, persisted.values(), classic).stream()
         .filter(group -> !group.isAbsent() && group.persisted().isListed())
         .toList();
   }
@@ -85,11 +76,12 @@ public final class CoordinatedGroups {
       Collection<Group> groups,
       Map<String, ClassicDescription> classic) {
     List<String> names = groups.stream().map(Group::name).toList();
-    CoordinatorRuntime.GrantedValue<Map<String, ConsumerDescription>> granted =
-        runtime.decide(
-            context -> context.coordinators().consumer().describe(names, context.topics()));
+    Map<String, ConsumerDescription> consumer =
+        runtime
+            .decide(context -> context.coordinators().consumer().describe(names, context.topics()))
+            .value();
     return groups.stream()
-        .map(group -> combine(group, classic.get(group.name()), granted.value().get(group.name())))
+        .map(group -> combine(group, classic.get(group.name()), consumer.get(group.name())))
         .toList();
   }
 
@@ -119,18 +111,10 @@ public final class CoordinatedGroups {
   public CoordinatedGroup describe(ServingCluster cluster, String name) {
     describeResolver.authorization().checkGroup(cluster, name);
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
-    CoordinatedGroup group =
-        ServiceResult.of(
-                () -> runtime.decide(context -> context.classic().describe(name, context.nowMs())))
-            .then(
-                granted -> {
-                  Group persisted =
-                      runtime.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
-                  return ServiceResult.of(
-                      () -> combine(runtime, List.of(persisted), Map.of(name, granted.value())));
-                })
-            .orThrow()
-            .getFirst();
+    ClassicDescription classic =
+        runtime.decide(context -> context.classic().describe(name, context.nowMs())).value();
+    Group persisted = runtime.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
+    CoordinatedGroup group = combine(runtime, List.of(persisted), Map.of(name, classic)).getFirst();
     if (group.isAbsent()) {
       throw new ServiceException(
           ErrorCode.GROUP_NOT_FOUND, "group " + ServiceError.abbreviate(name) + " does not exist");
@@ -152,17 +136,13 @@ public final class CoordinatedGroups {
 
   /** Deletes a group and its committed offsets. Fails if the group has active members. */
   public void delete(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden =
-        ServiceResult.errorOf(() -> operateResolver.authorization().checkGroup(cluster, name));
-    if (forbidden.isPresent()) {
-      AuditedOperation.begin(OperationType.GROUP_DELETE, name)
+    try {
+      operateResolver.authorization().checkGroup(cluster, name);
+    } catch (ServiceException e) {
+      throw AuditedOperation.begin(OperationType.GROUP_DELETE, name)
           .in(cluster.name())
-          .run(
-              () -> {
-                throw forbidden.get().exception();
-              });
-    } else {
-      deleteGroup.delete(Optional.of(cluster.name()), name);
+          .reject(e.error());
     }
+    deleteGroup.delete(Optional.of(cluster.name()), name);
   }
 }

@@ -7,7 +7,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
@@ -72,6 +71,7 @@ public final class GroupMembership {
     /**
      * Blocks until the reply is available.
      *
+     * @throws ServiceException if the coordinator changes meanwhile
      * @throws InterruptedException if the server is shutting down
      */
     KafkaGroupReply<T> await() throws InterruptedException;
@@ -84,23 +84,13 @@ public final class GroupMembership {
             .flatMap(protocol -> protocol.topics().stream())
             .distinct()
             .toList();
-    Optional<ServiceError> error =
-        ServiceResult.errorOf(() -> validateSubscription(cluster, request.group(), topics))
-            .or(
-                () ->
-                    ServiceResult.errorOf(
-                        () ->
-                            authorizeMembers(cluster, request.group(), List.of(request.member()))));
-    return error.isPresent()
-        ? () -> {
-          throw error.get().exception();
-        }
-        : begin(
-            cluster,
-            request,
-            context -> context.classic().join(request, context.topics(), context.nowMs()),
-            (context, ticket) ->
-                context.classic().pollJoin(ticket, context.topics(), context.nowMs()));
+    validateSubscription(cluster, request.group(), topics);
+    authorizeMembers(cluster, request.group(), List.of(request.member()));
+    return begin(
+        cluster,
+        request,
+        context -> context.classic().join(request, context.topics(), context.nowMs()),
+        (context, ticket) -> context.classic().pollJoin(ticket, context.topics(), context.nowMs()));
   }
 
   /**
@@ -110,11 +100,7 @@ public final class GroupMembership {
    */
   public KafkaGroupReply<SyncResult> sync(ServingCluster cluster, ClassicRequest.Sync request)
       throws InterruptedException {
-    Optional<ServiceError> forbidden =
-        ServiceResult.errorOf(() -> authorizeGroup(cluster, request));
-    if (forbidden.isPresent()) {
-      throw forbidden.get().exception();
-    }
+    authorizeGroup(cluster, request.group(), List.of(request.member()));
     return begin(
             cluster,
             request,
@@ -127,10 +113,11 @@ public final class GroupMembership {
   /** Handles a heartbeat of the classic protocol, which renews the member's session. */
   public KafkaGroupReply<Acknowledged> heartbeat(
       ServingCluster cluster, ClassicRequest.Heartbeat request) {
-    return decide(
-        cluster,
-        request,
-        context -> context.classic().heartbeat(request, context.topics(), context.nowMs()));
+    authorizeGroup(cluster, request.group(), List.of(request.member()));
+    return coordinators
+        .runtimeFor(cluster, request.group())
+        .decide(context -> context.classic().heartbeat(request, context.topics(), context.nowMs()))
+        .value();
   }
 
   /** Handles ConsumerGroupHeartbeat (KIP-848), which members also use to join the group. */
@@ -141,15 +128,15 @@ public final class GroupMembership {
     authorizeMembers(cluster, request.group(), List.of(requester));
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, request.group());
     ConsumerRequest resolved = resolvePattern(cluster, runtime, request);
-    GrantedValue<KafkaGroupReply<ConsumerHeartbeatResult>> granted =
-        runtime.decideFor(
+    return runtime
+        .decideFor(
             resolver.authorization().owner(),
             context ->
                 context
                     .coordinators()
                     .consumer()
-                    .heartbeat(resolved, context.topics(), context.nowMs()));
-    return granted.value();
+                    .heartbeat(resolved, context.topics(), context.nowMs()))
+        .value();
   }
 
   /**
@@ -175,24 +162,11 @@ public final class GroupMembership {
 
   /** Handles LeaveGroup, which removes one or more members from their group. */
   public KafkaGroupReply<LeaveResult> leave(ServingCluster cluster, ClassicRequest.Leave request) {
-    return decide(
-        cluster,
-        request,
-        context -> context.coordinators().leave(request, context.topics(), context.nowMs()));
-  }
-
-  private <T> KafkaGroupReply<T> decide(
-      ServingCluster cluster,
-      ClassicRequest request,
-      Function<DecisionContext, Decision<KafkaGroupReply<T>>> operation) {
-    Optional<ServiceError> forbidden =
-        ServiceResult.errorOf(() -> authorizeGroup(cluster, request));
-    if (forbidden.isPresent()) {
-      throw forbidden.get().exception();
-    }
-    GrantedValue<KafkaGroupReply<T>> granted =
-        coordinators.runtimeFor(cluster, request.group()).decide(operation);
-    return granted.value();
+    authorizeGroup(cluster, request.group(), request.members());
+    return coordinators
+        .runtimeFor(cluster, request.group())
+        .decide(context -> context.coordinators().leave(request, context.topics(), context.nowMs()))
+        .value();
   }
 
   /**
@@ -206,17 +180,10 @@ public final class GroupMembership {
     ConsumerRegistration.checkNotQueue(cluster, group);
   }
 
-  private void authorizeGroup(ServingCluster cluster, ClassicRequest request) {
-    List<RequestingMember> requesters =
-        switch (request) {
-          case ClassicRequest.Join join -> List.of(join.member());
-          case ClassicRequest.Sync sync -> List.of(sync.member());
-          case ClassicRequest.Heartbeat heartbeat -> List.of(heartbeat.member());
-          case ClassicRequest.Commit commit -> List.of(commit.member());
-          case ClassicRequest.Leave leave -> leave.members();
-        };
-    resolver.authorization().checkGroup(cluster, request.group());
-    authorizeMembers(cluster, request.group(), requesters);
+  private void authorizeGroup(
+      ServingCluster cluster, String group, List<RequestingMember> requesters) {
+    resolver.authorization().checkGroup(cluster, group);
+    authorizeMembers(cluster, group, requesters);
   }
 
   /**
@@ -227,7 +194,6 @@ public final class GroupMembership {
       ServingCluster cluster, String name, List<RequestingMember> requesters) {
     AuthorizationContext authorization = resolver.authorization();
     if (authorization.isUnlimited()) {
-
       return;
     }
     Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, name).localLeader();
@@ -237,11 +203,8 @@ public final class GroupMembership {
     Group group = leader.get().groups().group(name).orElse(Group.empty(name));
     Predicate<Member> isDenied =
         member ->
-            ServiceResult.errorOf(
-                    () ->
-                        authorization.checkTopics(
-                            cluster.name(), member.subscription().topics(), name))
-                .isPresent();
+            !authorization.allowsTopicsInGroup(
+                cluster.name(), member.subscription().topics(), name);
     Set<String> instanceIds =
         requesters.stream()
             .flatMap(requester -> requester.instanceId().stream())
@@ -273,18 +236,11 @@ public final class GroupMembership {
       Function<DecisionContext, Decision<KafkaGroupReply<T>>> operation,
       BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> checkCompletion) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, request.group());
-    return switch (ServiceResult.of(
-        () -> runtime.decideFor(resolver.authorization().owner(), operation))) {
-      case ServiceResult.Rejected<GrantedValue<KafkaGroupReply<T>>>(ServiceError error) ->
-          () -> {
-            throw error.exception();
-          };
-      case ServiceResult.Ok<GrantedValue<KafkaGroupReply<T>>>(
-              GrantedValue<KafkaGroupReply<T>> granted) ->
-          granted.value() instanceof Waiting<T>(Ticket ticket, long _)
-              ? () -> awaitCompletion(cluster, runtime, granted, ticket, checkCompletion)
-              : () -> granted.value();
-    };
+    GrantedValue<KafkaGroupReply<T>> granted =
+        runtime.decideFor(resolver.authorization().owner(), operation);
+    return granted.value() instanceof Waiting<T>(Ticket ticket, long _)
+        ? () -> awaitCompletion(cluster, runtime, granted, ticket, checkCompletion)
+        : granted::value;
   }
 
   /**
@@ -304,19 +260,15 @@ public final class GroupMembership {
       runtime.polls().add(member, waiter);
       try {
         while (true) {
-          ServiceResult<KafkaGroupReply<T>> result =
-              ServiceResult.of(
-                  () ->
-                      runtime.decide(
-                          waiting.coordinator(),
-                          context -> {
-                            nowMs.set(context.nowMs());
-                            return checkCompletion.apply(context, ticket);
-                          }));
-          if (!(result
-              instanceof
-              ServiceResult.Ok<KafkaGroupReply<T>>(Waiting<T>(Ticket _, long untilMs)))) {
-            return result.orThrow();
+          KafkaGroupReply<T> reply =
+              runtime.decide(
+                  waiting.coordinator(),
+                  context -> {
+                    nowMs.set(context.nowMs());
+                    return checkCompletion.apply(context, ticket);
+                  });
+          if (!(reply instanceof Waiting<T>(Ticket _, long untilMs))) {
+            return reply;
           }
           long waitMs = Math.clamp(untilMs - nowMs.get(), 1, MAX_WAIT_MS);
           waiter.await(Duration.ofMillis(waitMs).toNanos());

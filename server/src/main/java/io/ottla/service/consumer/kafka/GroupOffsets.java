@@ -8,7 +8,6 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
@@ -120,14 +119,12 @@ public final class GroupOffsets {
 
   private KafkaGroupReply<Acknowledged> store(
       ServingCluster cluster, ClassicRequest.Commit commit) {
-    CoordinatorRuntime.GrantedValue<KafkaGroupReply<Acknowledged>> granted =
-        coordinators
-            .runtimeFor(cluster, commit.group())
-            .decideFor(
-                resolver.authorization().owner(),
-                context ->
-                    context.coordinators().commit(commit, context.topics(), context.nowMs()));
-    return granted.value();
+    return coordinators
+        .runtimeFor(cluster, commit.group())
+        .decideFor(
+            resolver.authorization().owner(),
+            context -> context.coordinators().commit(commit, context.topics(), context.nowMs()))
+        .value();
   }
 
   /**
@@ -162,12 +159,13 @@ public final class GroupOffsets {
         AuditedOperation.begin(OperationType.OFFSET_RESET, commit.group()).in(cluster.name());
     OffsetAudit.addOffsets(
         audit, commit.offsets(), CommittedOffset::topic, CommittedOffset::offset);
-    return endAudit(audit, ServiceResult.of(() -> store(cluster, commit)));
+    return audit.call(() -> auditIfRejected(audit, store(cluster, commit)));
   }
 
-  private static <T> KafkaGroupReply<T> endAudit(
-      AuditedOperation audit, ServiceResult<KafkaGroupReply<T>> result) {
-    if (result instanceof ServiceResult.Ok<?>(KafkaGroupReply.Rejected<?>(KafkaGroupError error))) {
+  /** Logs the operation as failed if the coordinator's reply is a rejection. Returns the reply. */
+  private static <T> KafkaGroupReply<T> auditIfRejected(
+      AuditedOperation audit, KafkaGroupReply<T> reply) {
+    if (reply instanceof KafkaGroupReply.Rejected<T>(KafkaGroupError error)) {
       audit.fail(
           switch (error) {
             case UNKNOWN_GROUP -> ErrorCode.GROUP_NOT_FOUND;
@@ -175,7 +173,7 @@ public final class GroupOffsets {
             default -> ErrorCode.GROUP_ACTIVE;
           });
     }
-    return audit.call(() -> result.orThrow());
+    return reply;
   }
 
   /**
@@ -203,11 +201,9 @@ public final class GroupOffsets {
       long transactionNumber) {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, commit.group());
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, commit.group());
-    ServiceResult<KafkaGroupReply<Acknowledged>> membership =
-        ServiceResult.of(() -> validateMember(runtime, commit));
-    boolean isAllowed = membership instanceof ServiceResult.Ok<?>(KafkaGroupReply.Ready<?> _);
-    if (!isAllowed || commit.offsets().isEmpty()) {
-      return membership.orThrow();
+    KafkaGroupReply<Acknowledged> membership = validateMember(runtime, commit);
+    if (!(membership instanceof KafkaGroupReply.Ready) || commit.offsets().isEmpty()) {
+      return membership;
     }
     ByteBuffer entry = runtime.encodeEntry(ClassicCoordinator.offsetRecords(commit)).orElse(null);
     if (entry == null || entry.remaining() > MAX_PENDING_OFFSET_BYTES) {
@@ -242,15 +238,18 @@ public final class GroupOffsets {
   private KafkaGroupReply<Acknowledged> validateMember(
       CoordinatorRuntime runtime, ClassicRequest.Commit commit) {
     boolean isAnonymous = commit.generation() < 0 && commit.member().memberId().isEmpty();
-    CoordinatorRuntime.GrantedValue<KafkaGroupReply<Acknowledged>> granted =
-        runtime.decideFor(
-            resolver.authorization().owner(),
-            context ->
-                context.coordinators().validateCommit(commit, context.topics(), context.nowMs()));
-    return isAnonymous
-            && !granted.value().equals(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL))
+    KafkaGroupReply<Acknowledged> reply =
+        runtime
+            .decideFor(
+                resolver.authorization().owner(),
+                context ->
+                    context
+                        .coordinators()
+                        .validateCommit(commit, context.topics(), context.nowMs()))
+            .value();
+    return isAnonymous && !reply.equals(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL))
         ? new KafkaGroupReply.Ready<>(new Acknowledged())
-        : granted.value();
+        : reply;
   }
 
   /**
@@ -285,30 +284,29 @@ public final class GroupOffsets {
       ServingCluster cluster,
       KafkaCommitRequest request,
       Function<ClassicRequest.Commit, KafkaGroupReply<Acknowledged>> committer) {
-    validateGroup(cluster, request.group());
+    ConsumerRegistration.validateGroupName(Optional.of(request.group()));
+    resolver.authorization().checkGroup(cluster, request.group());
+    ConsumerRegistration.checkNotQueue(cluster, request.group());
     long nowMs = cluster.clock().millis();
     List<Optional<ErrorCode>> errors = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
     LogBounds bounds = LeaderOffsets.now(cluster);
     for (KafkaCommit commit : request.commits()) {
-      switch (ServiceResult.of(() -> validateCommit(cluster, request.group(), commit))) {
-        case ServiceResult.Ok<Topic>(Topic topic) -> {
-          errors.add(Optional.empty());
-          TopicPartition partition = new TopicPartition(topic.id(), commit.partition().partition());
-          offsets.put(partition, toCommittedOffset(bounds, partition, commit, nowMs));
+      try {
+        TopicPartition partition =
+            resolvePartition(cluster, request.group(), commit.partition(), commit.metadata());
+        offsets.put(partition, toCommittedOffset(bounds, partition, commit, nowMs));
+        errors.add(Optional.empty());
+      } catch (ServiceException e) {
+        if (e.code() == ErrorCode.NOT_READY) {
+          throw e;
         }
-        case ServiceResult.Rejected<Topic>(ServiceError topicError) -> {
-          if (topicError.code() == ErrorCode.NOT_READY) {
-            throw topicError.exception();
-          }
-          errors.add(Optional.of(topicError.code()));
-        }
+        errors.add(Optional.of(e.code()));
       }
     }
     var commit =
         new ClassicRequest.Commit(request.group(), request.member(), request.generation(), offsets);
-    KafkaGroupReply<Acknowledged> reply = committer.apply(commit);
-    return new CommitOutcome(reply, errors);
+    return new CommitOutcome(committer.apply(commit), errors);
   }
 
   /**
@@ -328,27 +326,18 @@ public final class GroupOffsets {
         : committed.asDivergent();
   }
 
-  private void validateGroup(ServingCluster cluster, String group) {
-    ConsumerRegistration.validateGroupName(Optional.of(group));
-    resolver.authorization().checkGroup(cluster, group);
-    ConsumerRegistration.checkNotQueue(cluster, group);
-  }
-
-  private Topic validateCommit(ServingCluster cluster, String group, KafkaCommit commit) {
-    NamedTopicPartition partition = commit.partition();
+  /** Checks that the group may store an offset with this metadata, and looks up its partition. */
+  private TopicPartition resolvePartition(
+      ServingCluster cluster, String group, NamedTopicPartition partition, String metadata) {
     if (!resolver.authorization().allowsTopicInGroup(cluster.name(), partition.topic(), group)) {
       throw new ServiceException(ErrorCode.FORBIDDEN, "not authorized to access the topic");
     }
-    int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
-    if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
+    if (metadata.getBytes(StandardCharsets.UTF_8).length > PartitionOffset.MAX_METADATA_BYTES) {
       throw new ServiceException(ErrorCode.INVALID_REQUEST, "the offset metadata is too large");
     }
     Topic topic = ConsumerLookup.topic(cluster, partition.topic());
-    return ServiceResult.errorOf(
-            () -> ConsumerLookup.validatePartition(topic, partition.partition()))
-        .<ServiceResult<Topic>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(topic))
-        .orThrow();
+    ConsumerLookup.validatePartition(topic, partition.partition());
+    return new TopicPartition(topic.id(), partition.partition());
   }
 
   /**
@@ -426,76 +415,55 @@ public final class GroupOffsets {
   public KafkaGroupReply<List<Optional<ErrorCode>>> deleteOffsets(
       ServingCluster cluster, String group, List<NamedTopicPartition> partitions) {
     var audit = AuditedOperation.begin(OperationType.OFFSET_DELETE, group).in(cluster.name());
-    Optional<ServiceError> forbidden =
-        ServiceResult.errorOf(() -> resolver.authorization().checkGroup(cluster, group));
-    if (forbidden.isPresent()) {
-      return audit.call(
-          () -> {
-            throw forbidden.get().exception();
-          });
-    }
-    Map<NamedTopicPartition, ErrorCode> errors = new HashMap<>();
-    SortedMap<TopicPartition, String> topicNames = new TreeMap<>();
-    Map<TopicPartition, NamedTopicPartition> requestedById = new HashMap<>();
-    for (NamedTopicPartition partition : partitions) {
-      switch (ServiceResult.of(
-          () -> validateCommit(cluster, group, new KafkaCommit(partition, 0, -1, "")))) {
-        case ServiceResult.Ok<Topic>(Topic topic) -> {
-          TopicPartition id = new TopicPartition(topic.id(), partition.partition());
-          topicNames.put(id, topic.name());
-          requestedById.put(id, partition);
-        }
-        case ServiceResult.Rejected<Topic>(ServiceError topicError) ->
-            errors.put(partition, topicError.code());
-      }
-    }
-    ServiceResult<KafkaGroupReply<List<TopicPartition>>> result =
-        ServiceResult.of(
-                () ->
-                    coordinators
-                        .runtimeFor(cluster, group)
-                        .decide(
-                            context ->
-                                context
-                                    .classic()
-                                    .deleteOffsets(group, topicNames, context.nowMs())))
-            .map(granted -> granted.value());
-    Map<TopicPartition, String> deleted = new TreeMap<>(topicNames);
-    if (result
-        instanceof
-        ServiceResult.Ok<KafkaGroupReply<List<TopicPartition>>>(
-            KafkaGroupReply.Ready<List<TopicPartition>>(var inUse))) {
-      inUse.forEach(deleted::remove);
-    }
-    OffsetAudit.addPartitions(audit, deleted);
-    if (deleted.isEmpty()) {
-      audit.cancel(); // the response has an error for each partition, which the listener logs
-    }
-    KafkaGroupReply<List<TopicPartition>> reply = endAudit(audit, result);
-    return deletionErrors(reply, partitions, requestedById, errors);
+    return audit.call(() -> deleteOffsets(cluster, group, partitions, audit));
   }
 
-  /**
-   * Adds an error for each partition that is still in use, and returns the error of each requested
-   * partition, in request order.
-   */
-  private static KafkaGroupReply<List<Optional<ErrorCode>>> deletionErrors(
-      KafkaGroupReply<List<TopicPartition>> reply,
-      List<NamedTopicPartition> requested,
-      Map<TopicPartition, NamedTopicPartition> requestedById,
-      Map<NamedTopicPartition, ErrorCode> errors) {
-    return switch (reply) {
-      case KafkaGroupReply.Ready<List<TopicPartition>>(List<TopicPartition> inUse) -> {
-        inUse.forEach(id -> errors.put(requestedById.get(id), ErrorCode.GROUP_ACTIVE));
+  private KafkaGroupReply<List<Optional<ErrorCode>>> deleteOffsets(
+      ServingCluster cluster,
+      String group,
+      List<NamedTopicPartition> partitions,
+      AuditedOperation audit) {
+    resolver.authorization().checkGroup(cluster, group);
+    Map<NamedTopicPartition, ErrorCode> errors = new HashMap<>();
+    SortedMap<TopicPartition, String> topicNames = new TreeMap<>();
+    for (NamedTopicPartition partition : partitions) {
+      try {
+        topicNames.put(resolvePartition(cluster, group, partition, ""), partition.topic());
+      } catch (ServiceException e) {
+        errors.put(partition, e.code());
+      }
+    }
+    auditDeletion(audit, topicNames);
+    KafkaGroupReply<List<TopicPartition>> reply =
+        coordinators
+            .runtimeFor(cluster, group)
+            .decide(context -> context.classic().deleteOffsets(group, topicNames, context.nowMs()))
+            .value();
+    return switch (auditIfRejected(audit, reply)) {
+      case KafkaGroupReply.Ready(List<TopicPartition> inUse) -> {
+        for (TopicPartition id : inUse) {
+          errors.put(
+              new NamedTopicPartition(topicNames.remove(id), id.partition()),
+              ErrorCode.GROUP_ACTIVE);
+        }
+        auditDeletion(audit, topicNames);
         yield new KafkaGroupReply.Ready<>(
-            requested.stream()
+            partitions.stream()
                 .map(partition -> Optional.ofNullable(errors.get(partition)))
                 .toList());
       }
-      case KafkaGroupReply.Rejected<List<TopicPartition>>(KafkaGroupError error) ->
-          KafkaGroupReply.rejected(error);
-      case KafkaGroupReply.Waiting<List<TopicPartition>> _ ->
+      case KafkaGroupReply.Rejected(KafkaGroupError error) -> KafkaGroupReply.rejected(error);
+      case KafkaGroupReply.Waiting<?> _ ->
           throw new IllegalStateException("deleting offsets never waits for other members");
     };
+  }
+
+  /** Sets the partitions of a deletion's audit entry. Without any, there is no entry. */
+  private static void auditDeletion(
+      AuditedOperation audit, Map<TopicPartition, String> topicNames) {
+    OffsetAudit.addPartitions(audit, topicNames);
+    if (topicNames.isEmpty()) {
+      audit.cancel(); // the response has an error for each partition, which the listener logs
+    }
   }
 }

@@ -7,6 +7,7 @@ import com.google.re2j.PatternSyntaxException;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import java.util.List;
@@ -48,9 +49,7 @@ public final class TopicPatterns {
 
   private record PatternKey(UUID cluster, long appliedIndex, String pattern) {}
 
-  /**
-   * Returns the names of the topics that currently match, or an error if the pattern is invalid.
-   */
+  /** Returns the names of the topics that currently match. Rejects an invalid pattern. */
   List<String> matchingTopics(ServingCluster cluster, String pattern) {
     ClusterView view = cluster.view();
     PatternKey key = new PatternKey(cluster.id(), view.appliedIndex(), pattern);
@@ -69,34 +68,28 @@ public final class TopicPatterns {
     return names;
   }
 
-  /**
-   * Returns a test for entire names of any kind, or an error if the pattern is invalid or too
-   * expensive.
-   */
+  /** Returns a test for entire names of any kind. Rejects an invalid or too expensive pattern. */
   public static Predicate<String> matcher(String pattern) {
-    Pattern compiled = compile(pattern);
-    return compiled::matches;
+    return compile(pattern)::matches;
   }
 
-  /**
-   * Compiles a pattern. Returns an error if it is malformed or would use too much time or memory.
-   */
+  /** Compiles a pattern. Rejects it if it is malformed or would use too much time or memory. */
   static Pattern compile(String pattern) {
     if (pattern.length() > MAX_EXPANDED_LENGTH || expandedLength(pattern) > MAX_EXPANDED_LENGTH) {
-      return invalidPattern(
+      throw invalidPattern(
           "the pattern exceeds %d characters when its repetitions are expanded"
               .formatted(MAX_EXPANDED_LENGTH));
     }
     // RE2/J loops forever when it case-folds certain non-ASCII letters.
     if (pattern.contains("\\x{") || pattern.chars().anyMatch(c -> c > Byte.MAX_VALUE)) {
-      return invalidPattern(
+      throw invalidPattern(
           "the pattern must contain only ASCII characters, like topic names, and no \\x{...}"
               + " escapes");
     }
     try {
       return Pattern.compile(pattern);
     } catch (PatternSyntaxException e) {
-      return invalidPattern("the pattern is not valid RE2 syntax: " + e.getDescription());
+      throw invalidPattern("the pattern is not valid RE2 syntax: " + e.getDescription());
     }
   }
 
@@ -123,7 +116,7 @@ public final class TopicPatterns {
     return size * factor;
   }
 
-  private static Pattern invalidPattern(String detail) {
-    throw ServiceError.invalid(FIELD, detail).exception();
+  private static ServiceException invalidPattern(String detail) {
+    return ServiceError.invalid(FIELD, detail).exception();
   }
 }
