@@ -5,8 +5,6 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.GroupDescription.FailedEvent;
@@ -14,7 +12,6 @@ import io.ottla.service.consumer.GroupDescription.MemberDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.consumer.offset.DescribeOffsets;
-import io.ottla.service.consumer.offset.OffsetsResult;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.consumer.poll.PollResponses;
 import io.ottla.service.consumer.poll.PollResult;
@@ -79,24 +76,14 @@ public final class DescribeConsumerGroups {
       Optional<String> cluster,
       GroupFilter filter,
       Function<ServingCluster, Function<Group, T>> describerFactory) {
-    if (cluster.isPresent()) {
-      ServingCluster servingCluster = resolver.cluster(cluster);
-      return LeaderRetry.call(
-          servingCluster,
-          () -> list(servingCluster, filter, describerFactory.apply(servingCluster)));
-    }
+    List<ServingCluster> clusters =
+        cluster.isPresent() ? List.of(resolver.cluster(cluster)) : resolver.clusters();
     List<T> matches = new ArrayList<>();
-    for (ServingCluster servingCluster : resolver.clusters()) {
-      switch (ServiceResult.of(
-          () ->
-              LeaderRetry.call(
-                  servingCluster,
-                  () -> list(servingCluster, filter, describerFactory.apply(servingCluster))))) {
-        case ServiceResult.Ok<List<T>>(List<T> descriptions) -> matches.addAll(descriptions);
-        case ServiceResult.Rejected<List<T>> failure -> {
-          return failure.orThrow();
-        }
-      }
+    for (ServingCluster servingCluster : clusters) {
+      matches.addAll(
+          LeaderRetry.call(
+              servingCluster,
+              () -> list(servingCluster, filter, describerFactory.apply(servingCluster))));
     }
     return matches;
   }
@@ -105,11 +92,7 @@ public final class DescribeConsumerGroups {
       ServingCluster cluster, GroupFilter filter, Function<Group, T> describer) {
     List<Group> matches = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      ServiceResult<List<Group>> coordinated = ServiceResult.of(() -> dataGroup.consumerGroups());
-      if (coordinated instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-        throw error.exception();
-      }
-      coordinated.toOptional().orElseThrow().stream()
+      dataGroup.consumerGroups().stream()
           .filter(filter::includes)
           .filter(group -> resolver.authorization().allowsGroup(cluster, group.name()))
           .forEach(matches::add);
@@ -130,38 +113,23 @@ public final class DescribeConsumerGroups {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
     GroupPositions positions =
         DescribeOffsets.readPositions(runtime, cluster, name, DescribeOffsets::consumedPartitions);
-    return describeWithProgress(cluster, runtime, positions);
-  }
-
-  private GroupDescription describeWithProgress(
-      ServingCluster cluster, CoordinatorRuntime runtime, GroupPositions positions) {
-    OffsetsResult progress = DescribeOffsets.progress(cluster, positions, resolver.authorization());
-    return describeWithLastSeen(cluster, runtime, positions, progress.partitions());
-  }
-
-  private GroupDescription describeWithLastSeen(
-      ServingCluster cluster,
-      CoordinatorRuntime runtime,
-      GroupPositions positions,
-      List<PartitionProgress> progress) {
-    Map<MemberKey, Long> lastSeenTimes = lastSeenMs(runtime, positions.group());
-    return toDescription(cluster, positions, progress, lastSeenTimes);
-  }
-
-  private static Map<MemberKey, Long> lastSeenMs(CoordinatorRuntime runtime, Group group) {
+    Group group = positions.group();
+    List<PartitionProgress> progress =
+        DescribeOffsets.progress(cluster, positions, authorization).partitions();
     List<MemberKey> members =
-        group.members().keySet().stream().map(id -> new MemberKey(group.name(), id)).toList();
-    CoordinatorRuntime.GrantedValue<Map<MemberKey, Long>> decision =
-        runtime.decide(context -> context.coordinators().lastSeenMs(members, context.nowMs()));
-    return decision.value();
+        group.members().keySet().stream().map(id -> new MemberKey(name, id)).toList();
+    Map<MemberKey, Long> lastSeenMs =
+        runtime
+            .decide(context -> context.coordinators().lastSeenMs(members, context.nowMs()))
+            .value();
+    return toDescription(cluster, group, progress, lastSeenMs);
   }
 
   private GroupDescription toDescription(
       ServingCluster cluster,
-      GroupPositions positions,
+      Group group,
       List<PartitionProgress> progress,
       Map<MemberKey, Long> lastSeenMs) {
-    Group group = positions.group();
     Map<PollResult.NamedPartition, OptionalLong> owners = partitionOwners(cluster, group);
     Map<PollResult.NamedPartition, FailedEvent> failures = failures(cluster, group);
     List<OwnedPartition> partitions =

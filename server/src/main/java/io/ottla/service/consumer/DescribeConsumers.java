@@ -7,8 +7,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.coordinator.ConsumerLookup;
@@ -65,26 +63,13 @@ public final class DescribeConsumers {
    */
   public Page<ConsumerSummary> list(
       Optional<String> cluster, Optional<String> group, PageRequest page) {
-    if (cluster.isPresent()) {
-      ServingCluster servingCluster = resolver.cluster(cluster);
-      return list(List.of(servingCluster), group, page);
-    }
-    return list(resolver.clusters(), group, page);
-  }
-
-  private Page<ConsumerSummary> list(
-      List<ServingCluster> clusters, Optional<String> group, PageRequest page) {
+    List<ServingCluster> clusters =
+        cluster.isPresent() ? List.of(resolver.cluster(cluster)) : resolver.clusters();
     List<MemberActivity> allMembers = new ArrayList<>();
-    for (ServingCluster cluster : clusters) {
-      for (DataGroup dataGroup : cluster.dataGroups()) {
-        switch (ServiceResult.of(
-            () -> LeaderRetry.call(cluster, () -> listMembers(cluster, dataGroup, group)))) {
-          case ServiceResult.Ok<List<MemberActivity>>(List<MemberActivity> members) ->
-              allMembers.addAll(members);
-          case ServiceResult.Rejected<List<MemberActivity>>(ServiceError error) -> {
-            throw error.exception();
-          }
-        }
+    for (ServingCluster servingCluster : clusters) {
+      for (DataGroup dataGroup : servingCluster.dataGroups()) {
+        allMembers.addAll(
+            LeaderRetry.call(servingCluster, () -> listMembers(servingCluster, dataGroup, group)));
       }
     }
     return page.select(allMembers.stream(), MemberActivity::sortKey)
@@ -95,12 +80,8 @@ public final class DescribeConsumers {
   /** Returns the members of the consumer groups in this data group that the caller may describe. */
   private List<MemberActivity> listMembers(
       ServingCluster cluster, DataGroup dataGroup, Optional<String> groupFilter) {
-    ServiceResult<List<Group>> coordinated = ServiceResult.of(() -> dataGroup.consumerGroups());
-    if (coordinated instanceof ServiceResult.Rejected<?>(ServiceError error)) {
-      throw error.exception();
-    }
     Map<MemberKey, Member> members = new HashMap<>();
-    for (Group group : coordinated.toOptional().orElseThrow()) {
+    for (Group group : dataGroup.consumerGroups()) {
       if (groupFilter.orElse(group.name()).equals(group.name())
           && resolver.authorization().allowsGroup(cluster, group.name())) {
         group
@@ -110,11 +91,6 @@ public final class DescribeConsumers {
     }
     Map<MemberKey, Long> lastSeenTimes =
         coordinators.crossCoordinatorRequests().lastSeenMs(cluster, dataGroup, members.keySet());
-    return toActivities(cluster, members, lastSeenTimes);
-  }
-
-  private static List<MemberActivity> toActivities(
-      ServingCluster cluster, Map<MemberKey, Member> members, Map<MemberKey, Long> lastSeenTimes) {
     ClockReading now = cluster.clock().now();
     List<MemberActivity> activities = new ArrayList<>();
     members.forEach(
@@ -167,18 +143,14 @@ public final class DescribeConsumers {
   }
 
   private ConsumerDescription describe(ConsumerRef resolved) {
-    String group = resolved.consumer().group();
-    return coordinators
-        .runtimeFor(resolved.cluster(), group)
-        .readPositions(group, _ -> Set.of())
-        .map(positions -> ServiceResult.ok(toDescription(resolved, positions.group())))
-        .orElseGet(
-            () ->
-                ServiceResult.rejected(CoordinatorErrors.noCoordinator(resolved.cluster(), group)))
-        .orThrow();
-  }
-
-  private static ConsumerDescription toDescription(ConsumerRef resolved, Group group) {
+    String name = resolved.consumer().group();
+    Group group =
+        coordinators
+            .runtimeFor(resolved.cluster(), name)
+            .readPositions(name, _ -> Set.of())
+            .orElseThrow(
+                () -> CoordinatorErrors.noCoordinator(resolved.cluster(), name).exception())
+            .group();
     Optional<Member> member = group.member(resolved.memberId());
     Membership membership =
         member
