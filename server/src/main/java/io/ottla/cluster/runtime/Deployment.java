@@ -56,6 +56,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   private final ClusterCreator creator;
   private final ClusterRestorer restorer;
   private final RestoreTracker restoreTracker;
+  private final RestoreMonitor restoreMonitor;
   private final TopicClaimer topicClaimer;
   private volatile List<Cluster> clusters = List.of();
   private volatile List<OfflineCluster> offlineClusters = List.of();
@@ -73,6 +74,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     this.registry = mode.newRegistry(provisioner, this);
     this.restorer = new ClusterRestorer(this, config, registry, provisioner.restoreStaging());
     this.restoreTracker = new RestoreTracker(this, registry);
+    this.restoreMonitor = new RestoreMonitor(this, registry, restoreTracker);
     this.creator = new ClusterCreator(this, config, mode, provisioner, registry);
     this.topicClaimer = new TopicClaimer(this, registry);
   }
@@ -114,7 +116,7 @@ public final class Deployment implements TopicResolver, AutoCloseable {
       Deployment deployment = new Deployment(directoryLock, provisioner, config, mode);
       provisioner.restoreStaging().start(mode.peers());
       ExistingClusters existing = provisioner.loader().openExisting();
-      deployment.restoreTracker.start();
+      deployment.restoreMonitor.start();
       new TopicRestoreSpace(deployment, config).registerHandler(mode.peers());
       deployment.offlineClusters = existing.offlineClusters();
       for (Cluster cluster : existing.clusters()) {
@@ -206,6 +208,10 @@ public final class Deployment implements TopicResolver, AutoCloseable {
   /** Returns the runner of restores, which keeps their status. */
   public RestoreTracker restoreTracker() {
     return restoreTracker;
+  }
+
+  public RestoreMonitor restoreMonitor() {
+    return restoreMonitor;
   }
 
   /** Returns the creator of new clusters. */

@@ -1,15 +1,18 @@
 package io.ottla.cluster.runtime;
 
-import com.fasterxml.jackson.annotation.JsonTypeName;
-import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.restore.RestoreProgress;
 import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;
+import io.ottla.state.metadata.RestoreRecord.Event;
+import io.ottla.state.metadata.RestoreRecord.Event.Aborted;
+import io.ottla.state.metadata.RestoreRecord.Event.ClusterNotReady;
+import io.ottla.state.metadata.RestoreRecord.Event.ClusterReady;
+import io.ottla.state.metadata.RestoreRecord.Event.Completed;
+import io.ottla.state.metadata.RestoreRecord.State;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
@@ -24,21 +27,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs restores in the background, and keeps their status in the deployment's {@link RestoreLog}.
- * Thread-safe.
- *
- * <p>A restore runs on the node that has started it, also after an election. Invariant: every
- * restore ends. If its node no longer runs it, the controller or the restarted server ends it: a
- * committed one succeeds once its cluster is ready, and any other fails.
+ * Runs this node's restore on a thread of its own, and stores its beginning and its end in the
+ * deployment's {@link RestoreLog}. {@link RestoreRecord#after} decides the outcome. A restore stays
+ * on the node that has started it, also after an election. Thread-safe.
  */
 public final class RestoreTracker {
+  /** Ends a restore that was cancelled, or that its node no longer runs. */
+  static final Event INTERRUPTED =
+      new Aborted(
+          ServiceError.of(
+              ErrorCode.RESTORE_FAILED,
+              "the restore was interrupted, because its server stopped or was unreachable. It has"
+                  + " created and replaced no cluster, and has restored all of its topics or"
+                  + " none"));
+
+  private static final Event INTERNAL_ERROR =
+      new Aborted(
+          ServiceError.of(
+              ErrorCode.RESTORE_FAILED, "an internal error occurred; see the server's log"));
+
   private static final Logger LOG = LoggerFactory.getLogger(RestoreTracker.class);
-
-  /** How long the node of a restore may be unreachable before the restore is ended without it. */
-  private static final Duration NODE_TIMEOUT = Duration.ofSeconds(30);
-
   private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
-  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(10);
 
   private final Deployment deployment;
   private final ClusterRegistry registry;
@@ -47,13 +57,6 @@ public final class RestoreTracker {
   private final AtomicReference<@Nullable Run> current = new AtomicReference<>();
 
   private volatile boolean isClosed;
-
-  /** When {@link #settle} last had no reason to doubt the node of a restore. */
-  private volatile long confirmedNanos = System.nanoTime();
-
-  /** Asks a node for the progress of a restore. */
-  @JsonTypeName("query_restore")
-  record QueryRestore(UUID id) implements PeerQueries.NodeQuery<Progress> {}
 
   /**
    * The progress of a restore, as defined by {@link RestoreProgress}.
@@ -69,18 +72,11 @@ public final class RestoreTracker {
     this.registry = registry;
   }
 
-  /** Serves the queries of other nodes. */
-  void start() {
-    deployment
-        .peerQueries()
-        .registerHandler(QueryRestore.class, query -> localProgress(query.id()));
-  }
-
   /** A restore that this node runs. Reporting progress throws once it must stop. Thread-safe. */
   public final class Run implements RestoreProgress {
     private final RestoreRecord record;
     private final RestoreProgress listener;
-    private final CountDownLatch ended = new CountDownLatch(1);
+    private final CountDownLatch exited = new CountDownLatch(1);
     private volatile Progress progress = new Progress(true, "reading the backup", 0, 0);
 
     private Run(RestoreRecord record, RestoreProgress listener) {
@@ -97,13 +93,57 @@ public final class RestoreTracker {
     public void report(String phase, long doneBytes, long totalBytes) {
       progress = new Progress(true, phase, doneBytes, totalBytes);
       listener.report(phase, doneBytes, totalBytes);
-      if (isClosed || stored().hasEnded()) {
+      if (isClosed || stored().filter(stored -> !stored.hasEnded()).isEmpty()) {
         throw new CancellationException();
       }
     }
 
-    private RestoreRecord stored() {
-      return registry.restores().find(record.id()).orElseGet(() -> record.failed(interrupted()));
+    private Optional<RestoreRecord> stored() {
+      return registry.restores().find(record.id());
+    }
+
+    private void execute(Function<Run, String> restore) {
+      Event outcome = INTERNAL_ERROR;
+      try {
+        outcome = new Completed(restore.apply(this));
+      } catch (ServiceException e) {
+        outcome = new Aborted(e.error());
+      } catch (CancellationException e) {
+        outcome = INTERRUPTED;
+      } catch (RuntimeException e) {
+        LOG.error("restore failed: id={}", record.id(), e);
+      } finally {
+        end(outcome);
+      }
+    }
+
+    /** Retries until the end is stored. After a shutdown, the next start stores it instead. */
+    private void end(Event outcome) {
+      try {
+        while (!isClosed) {
+          RestoreRecord stored = stored().orElse(null);
+          if (stored == null || stored.hasEnded()) {
+            return;
+          }
+          if (!tryToEnd(stored, outcome)) {
+            LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
+          }
+        }
+      } finally {
+        exit();
+      }
+    }
+
+    private void exit() {
+      current.set(null);
+      exited.countDown();
+    }
+
+    private void awaitExit() {
+      Uninterruptibles.await(
+          () -> {
+            var _ = exited.await(EXIT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+          });
     }
   }
 
@@ -125,144 +165,53 @@ public final class RestoreTracker {
         RestoreRecord.running(
             UUID.randomUUID(), nodeId(), deployment.clock().millis(), isDryRun, replaces);
     var run = new Run(record, listener);
-    awaitExitOfEndedRun();
+    // A client may see the end of a restore, and start another, before its thread has exited.
+    Run previous = current.get();
+    if (previous != null && previous.stored().filter(RestoreRecord::hasEnded).isPresent()) {
+      previous.awaitExit();
+    }
     if (!current.compareAndSet(null, run)) {
       throw new ServiceException(ErrorCode.BACKUP_RUNNING, "another restore is still running");
     }
-    boolean isStored = false;
     try {
       registry.recordRestore(record);
-      isStored = true;
-      return record;
-    } finally {
-      if (isStored) {
-        // A platform thread, because a replay is CPU-bound.
-        Thread.ofPlatform().name("restore").daemon().start(() -> execute(run, restore));
-      } else {
-        release(run);
-      }
+    } catch (RuntimeException | Error e) {
+      run.exit();
+      throw e;
     }
-  }
-
-  /** A client may see the end of a restore, and start another, before its thread has exited. */
-  private void awaitExitOfEndedRun() {
-    Run previous = current.get();
-    if (previous != null
-        && registry
-            .restores()
-            .find(previous.record.id())
-            .filter(RestoreRecord::hasEnded)
-            .isPresent()) {
-      awaitExit(previous);
-    }
-  }
-
-  private static void awaitExit(Run run) {
-    Uninterruptibles.await(
-        () -> {
-          var _ = run.ended.await(CLOSE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
-        });
-  }
-
-  private void release(Run run) {
-    current.set(null);
-    run.ended.countDown();
-  }
-
-  private void execute(Run run, Function<Run, String> restore) {
-    ServiceResult<String> outcome =
-        ServiceResult.rejected(
-            ServiceError.of(
-                ErrorCode.RESTORE_FAILED, "an internal error occurred; see the server's log"));
-    try {
-      outcome = ServiceResult.of(() -> restore.apply(run));
-    } catch (CancellationException e) {
-      outcome = ServiceResult.rejected(interrupted());
-    } catch (RuntimeException e) {
-      LOG.error("restore failed: id={}", run.record.id(), e);
-    } finally {
-      try {
-        end(run, outcome);
-      } finally {
-        release(run);
-      }
-    }
-  }
-
-  /** Stores the outcome, with retries. After a shutdown, {@link #settle} decides it later. */
-  private void end(Run run, ServiceResult<String> outcome) {
-    while (!isClosed && !run.stored().hasEnded()) {
-      RestoreRecord stored = run.stored();
-      RestoreRecord next = stored.isCommitted() ? awaitCluster(stored) : endedWith(stored, outcome);
-      if (!store(next)) {
-        LockSupport.parkNanos(RETRY_BACKOFF.toNanos());
-      }
-    }
-  }
-
-  private static RestoreRecord endedWith(RestoreRecord running, ServiceResult<String> outcome) {
-    return switch (outcome) {
-      case ServiceResult.Ok<String>(String report) -> running.committed(report).succeeded();
-      case ServiceResult.Rejected<String>(ServiceError error) -> running.failed(error);
-    };
-  }
-
-  private boolean store(RestoreRecord ended) {
-    // A cluster that is not ready during a shutdown becomes ready after it.
-    boolean isPremature =
-        deployment.isStopping() && ended.isCommitted() && ended.failure().isPresent();
-    if (isPremature) {
-      return false;
-    }
-    try {
-      registry.recordRestore(ended);
-    } catch (ServiceException e) {
-      return false;
-    }
-    ended
-        .failure()
-        .ifPresent(
-            failure -> LOG.warn("restore failed: id={} reason={}", ended.id(), failure.detail()));
-    return true;
-  }
-
-  private RestoreRecord awaitCluster(RestoreRecord committed) {
-    try {
-      deployment
-          .creator()
-          .awaitReady(committed.id(), "the restored cluster")
-          .locator()
-          .awaitPorts();
-      return committed.succeeded();
-    } catch (ServiceException e) {
-      return committed.failed(e.error());
-    }
-  }
-
-  private static ServiceError interrupted() {
-    return ServiceError.of(
-        ErrorCode.RESTORE_FAILED,
-        "the restore was interrupted, because its server stopped or was unreachable. It has"
-            + " created and replaced no cluster, and has restored all of its topics or none");
+    // A platform thread, because a replay is CPU-bound.
+    Thread.ofPlatform().name("restore").daemon().start(() -> run.execute(restore));
+    return record;
   }
 
   /**
-   * Ends the restore that no node runs any more, if there is one. Blocks for its node and its
-   * cluster. Calls must not overlap.
+   * Stores the end of a restore whose work has stopped. Blocks for its cluster, if it has one.
+   *
+   * @return false if the restore cannot end yet, or its end could not be stored
    */
-  void settle() {
-    RestoreRecord record = registry.restores().unfinished().orElse(null);
-    boolean isController = deployment.nodes().map(n -> n.quorum().isController()).orElse(true);
-    if (record == null || !isController) {
-      confirmedNanos = System.nanoTime();
-      return;
+  boolean tryToEnd(RestoreRecord stored, Event outcome) {
+    RestoreRecord next = stored.after(stored.isCommitted() ? awaitCluster(stored.id()) : outcome);
+    if (!next.hasEnded()) {
+      return false;
     }
-    Optional<Progress> progress = queryProgress(record);
-    if (progress.filter(Progress::isRunning).isPresent()) {
-      confirmedNanos = System.nanoTime();
-    } else if (progress.isPresent()
-        || System.nanoTime() - confirmedNanos > NODE_TIMEOUT.toNanos()) {
-      var _ = store(record.isCommitted() ? awaitCluster(record) : record.failed(interrupted()));
+    try {
+      registry.recordRestore(next);
+    } catch (ServiceException e) {
+      return false;
+    }
+    if (next.state() instanceof State.Failed(_, RestoreRecord.Failure failure)) {
+      LOG.warn("restore failed: id={} reason={}", next.id(), failure.detail());
+    }
+    return true;
+  }
+
+  private Event awaitCluster(UUID id) {
+    try {
+      Cluster cluster = deployment.creator().awaitReady(id, "the restored cluster");
+      cluster.locator().awaitPorts();
+      return new ClusterReady();
+    } catch (ServiceException e) {
+      return new ClusterNotReady(e.error(), deployment.isStopping());
     }
   }
 
@@ -272,30 +221,19 @@ public final class RestoreTracker {
     return registry.restores();
   }
 
-  /** Returns the progress of a restore that has not ended. May block for its node. */
-  public Progress progressOf(RestoreRecord record) {
-    return queryProgress(record)
-        .orElseGet(() -> new Progress(false, "waiting for node " + record.node(), 0, 0));
-  }
-
-  private Optional<Progress> queryProgress(RestoreRecord record) {
-    return record.node() == nodeId()
-        ? Optional.of(localProgress(record.id()))
-        : deployment.peerQueries().query(record.node(), new QueryRestore(record.id()));
-  }
-
-  private Progress localProgress(UUID id) {
+  /** Returns the progress of a restore that was started on this node. */
+  Progress localProgress(UUID id) {
     Run run = current.get();
     return run != null && run.record.id().equals(id) ? run.progress : Progress.STOPPED;
   }
 
-  private int nodeId() {
+  int nodeId() {
     return deployment.nodes().map(nodes -> nodes.members().id()).orElse(0);
   }
 
   /** Cancels the local restore, and waits briefly for it to stop. */
   void close() {
     isClosed = true;
-    Optional.ofNullable(current.get()).ifPresent(RestoreTracker::awaitExit);
+    Optional.ofNullable(current.get()).ifPresent(Run::awaitExit);
   }
 }

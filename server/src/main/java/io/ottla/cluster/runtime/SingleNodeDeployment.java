@@ -108,9 +108,11 @@ final class SingleNodeDeployment implements DeploymentMode {
         LOG.error("failed to install a restored cluster; the next start tries again", e);
       }
       if (restores().unfinished().filter(RestoreRecord::isCommitted).isPresent()) {
-        Thread.ofVirtual().name("restore-monitor").start(deployment.restoreTracker()::settle);
+        Thread.ofVirtual()
+            .name("restore-monitor")
+            .start(deployment.restoreMonitor()::endIfInterrupted);
       } else {
-        deployment.restoreTracker().settle();
+        deployment.restoreMonitor().endIfInterrupted();
       }
     }
 

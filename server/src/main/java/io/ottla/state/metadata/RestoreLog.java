@@ -9,15 +9,8 @@ import java.util.stream.Stream;
 /**
  * The latest restores of a deployment. Immutable.
  *
- * <pre>
- * (absent)  -> running    if all others have ended
- * running   -> committed  together with the creation of its cluster
- * running   -> succeeded, failed
- * committed -> succeeded, failed
- * </pre>
- *
- * <p>Invariants: at most one restore has not ended. A record never loses its report, and never
- * changes once it has ended. If one node commits a restore while another declares it interrupted,
+ * <p>Invariants: at most one restore has not ended, and each record keeps the invariants of {@link
+ * RestoreRecord.State}. If one node commits a restore while another declares it interrupted,
  * exactly one of them therefore succeeds.
  *
  * @param records newest first, at most {@link #MAX_RECORDS}
@@ -52,10 +45,9 @@ public record RestoreLog(@JsonProperty("records") List<RestoreRecord> records) {
           ? Optional.of("restore " + next.id() + " is unknown")
           : unfinished().map(other -> "restore " + other.id() + " is still running");
     }
-    boolean losesReport = previous.isCommitted() && !previous.report().equals(next.report());
-    return !previous.equals(next) && (previous.hasEnded() || losesReport)
-        ? Optional.of("the outcome of restore " + next.id() + " is already decided")
-        : Optional.empty();
+    return previous.mayBecome(next)
+        ? Optional.empty()
+        : Optional.of("the outcome of restore " + next.id() + " is already decided");
   }
 
   /** Returns the log with a record that has passed {@link #validate}. */

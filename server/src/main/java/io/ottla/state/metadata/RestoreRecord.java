@@ -1,15 +1,26 @@
 package io.ottla.state.metadata;
 
+import static com.google.common.base.Preconditions.checkState;
+
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.google.common.base.Enums;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.state.metadata.RestoreRecord.Event.Aborted;
+import io.ottla.state.metadata.RestoreRecord.Event.ClusterCreated;
+import io.ottla.state.metadata.RestoreRecord.Event.ClusterNotReady;
+import io.ottla.state.metadata.RestoreRecord.Event.ClusterReady;
+import io.ottla.state.metadata.RestoreRecord.Event.Completed;
+import io.ottla.state.metadata.RestoreRecord.State.Committed;
+import io.ottla.state.metadata.RestoreRecord.State.Failed;
+import io.ottla.state.metadata.RestoreRecord.State.Running;
+import io.ottla.state.metadata.RestoreRecord.State.Succeeded;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The durable status of one restore. {@link RestoreLog} defines its transitions. Immutable.
+ * The durable status of one restore. Only {@link #after} changes its {@link State}. Immutable.
  *
  * @param id also the id of the cluster that it creates, and its writer id in the bucket
  * @param node the node that runs it, or 0 on a single server
@@ -27,6 +38,48 @@ public record RestoreRecord(
     @JsonProperty("report") Optional<String> report,
     @JsonProperty("has_ended") boolean hasEnded,
     @JsonProperty("failure") Optional<Failure> failure) {
+
+  /**
+   * The state of a restore. Any {@link Event} that is not listed leaves it unchanged.
+   *
+   * <pre>{@code
+   * Running   -> Committed   ClusterCreated, which is stored in one step with the cluster
+   * Running   -> Succeeded   Completed: a restore of topics or a dry run, which commits no cluster
+   * Running   -> Failed      Aborted
+   * Committed -> Succeeded   ClusterReady
+   * Committed -> Failed      ClusterNotReady, unless the server is stopping
+   * }</pre>
+   *
+   * <p>Invariants: a restore never loses its report, and never changes once it has ended.
+   */
+  public sealed interface State {
+    /** No cluster has been created or replaced. */
+    record Running() implements State {}
+
+    /** The cluster exists, so only its readiness decides the outcome. */
+    record Committed(String report) implements State {}
+
+    /** Clients can use what was restored. */
+    record Succeeded(String report) implements State {}
+
+    /** It has a report if it was committed. */
+    record Failed(Optional<String> report, Failure failure) implements State {}
+  }
+
+  /** What can happen to a restore. */
+  public sealed interface Event {
+    record ClusterCreated(String report) implements Event {}
+
+    record Completed(String report) implements Event {}
+
+    /** Its work was rejected or cancelled, or its node no longer runs it. */
+    record Aborted(ServiceError error) implements Event {}
+
+    record ClusterReady() implements Event {}
+
+    /** A cluster that is not ready during a shutdown becomes ready after it. */
+    record ClusterNotReady(ServiceError error, boolean isStopping) implements Event {}
+  }
 
   /**
    * Why a restore has failed.
@@ -62,22 +115,56 @@ public record RestoreRecord(
         id, node, startedAtMs, isDryRun, replaces, Optional.empty(), false, Optional.empty());
   }
 
-  /** Returns this record once the restore can no longer be undone. */
-  public RestoreRecord committed(String newReport) {
-    return new RestoreRecord(
-        id, node, startedAtMs, isDryRun, replaces, Optional.of(newReport), false, Optional.empty());
+  public State state() {
+    if (failure.isPresent()) {
+      return new Failed(report, failure.get());
+    }
+    if (hasEnded) {
+      return new Succeeded(report.orElseThrow());
+    }
+    return report.isPresent() ? new Committed(report.get()) : new Running();
   }
 
-  /** Returns this record, which must be committed, once clients can use what it has restored. */
-  public RestoreRecord succeeded() {
-    return new RestoreRecord(
-        id, node, startedAtMs, isDryRun, replaces, report, true, Optional.empty());
+  /** Makes the transition for an event, and returns the record to store. */
+  public RestoreRecord after(Event event) {
+    RestoreRecord next =
+        switch (state()) {
+          case Running() ->
+              switch (event) {
+                case ClusterCreated(String newReport) -> in(new Committed(newReport));
+                case Completed(String newReport) -> in(new Succeeded(newReport));
+                case Aborted(ServiceError error) -> in(new Failed(report, Failure.of(error)));
+                case ClusterReady _, ClusterNotReady _ -> this;
+              };
+          case Committed(String committedReport) ->
+              switch (event) {
+                case ClusterReady() -> in(new Succeeded(committedReport));
+                case ClusterNotReady(ServiceError error, boolean isStopping) ->
+                    isStopping ? this : in(new Failed(report, Failure.of(error)));
+                case ClusterCreated _, Completed _, Aborted _ -> this;
+              };
+          case Succeeded _, Failed _ -> this;
+        };
+    checkState(mayBecome(next), "%s cannot become %s", this, next);
+    return next;
   }
 
-  /** Returns this record after a failure. */
-  public RestoreRecord failed(ServiceError error) {
-    return new RestoreRecord(
-        id, node, startedAtMs, isDryRun, replaces, report, true, Optional.of(Failure.of(error)));
+  /** Returns whether replacing this record would keep the invariants of {@link State}. */
+  boolean mayBecome(RestoreRecord next) {
+    return equals(next) || (!hasEnded && (!isCommitted() || report.equals(next.report)));
+  }
+
+  private RestoreRecord in(State state) {
+    return switch (state) {
+      case Running() -> with(Optional.empty(), false, Optional.empty());
+      case Committed(String text) -> with(Optional.of(text), false, Optional.empty());
+      case Succeeded(String text) -> with(Optional.of(text), true, Optional.empty());
+      case Failed(Optional<String> text, Failure why) -> with(text, true, Optional.of(why));
+    };
+  }
+
+  private RestoreRecord with(Optional<String> text, boolean isEnd, Optional<Failure> why) {
+    return new RestoreRecord(id, node, startedAtMs, isDryRun, replaces, text, isEnd, why);
   }
 
   public boolean isCommitted() {

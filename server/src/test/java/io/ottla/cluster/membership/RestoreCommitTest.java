@@ -8,6 +8,9 @@ import io.ottla.replication.api.TestEntries;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;
+import io.ottla.state.metadata.RestoreRecord.Event.Aborted;
+import io.ottla.state.metadata.RestoreRecord.Event.ClusterCreated;
+import io.ottla.state.metadata.RestoreRecord.Event.ClusterReady;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -86,12 +89,12 @@ class RestoreCommitTest {
             new ClusterIdentity.RestoreInfo(old.backupId(), false, List.of()),
             old.precedence());
     var running = RestoreRecord.running(id, 1, 0, false, Optional.of(old.clusterId()));
-    RestoreRecord committed = running.committed("{}");
+    RestoreRecord committed = running.after(new ClusterCreated("{}"));
     return List.of(
         DeploymentCommand.recordRestore(running),
         DeploymentCommand.create(restored, 0, List.of(1)).with(Optional.of(committed)),
-        DeploymentCommand.recordRestore(committed.succeeded()),
-        DeploymentCommand.recordRestore(running.failed(INTERRUPTED)));
+        DeploymentCommand.recordRestore(committed.after(new ClusterReady())),
+        DeploymentCommand.recordRestore(running.after(new Aborted(INTERRUPTED))));
   }
 
   private void apply(DeploymentCommand command) throws IOException {

@@ -521,7 +521,7 @@ public final class RestoreBackup {
         record,
         record.hasEnded()
             ? Optional.empty()
-            : Optional.of(deployment.restoreTracker().progressOf(record)));
+            : Optional.of(deployment.restoreMonitor().progressOf(record)));
   }
 
   /**
