@@ -5,6 +5,7 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderQuery.TransactionReport;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ public record Outboxes(ServingCluster cluster, List<Integer> groups) {
     int current = group;
     for (int count : previousCounts.reversed()) {
       if (current > count) {
-        current = 1 + (current - 1) % count;
+        current = ClusterIdentity.ancestorOf(current, count);
         ancestors.add(current);
       }
     }

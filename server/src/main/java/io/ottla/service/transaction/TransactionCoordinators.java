@@ -1,17 +1,29 @@
 package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderQuery.ReportTransactions;
+import io.ottla.cluster.api.LeaderQuery.TransactionReport;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.concurrent.RecurringTask;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.AllocateProducerId;
+import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataGroupTransactions;
 import io.ottla.state.datagroup.LeaderReplica;
+import io.ottla.state.transaction.TransactionCommand;
+import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionStep.ForceAbort;
+import io.ottla.state.transaction.TransactionalId;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -77,6 +89,52 @@ public final class TransactionCoordinators implements AutoCloseable {
    */
   TransactionCoordinator coordinatorFor(ServingCluster cluster, String name) {
     return coordinatorFor(cluster, GroupCoordinators.dataGroupOf(cluster, name));
+  }
+
+  /**
+   * Aborts the open Kafka transactions that have written to any of these topics, and fences their
+   * producers. Blocks for the leaders, which may be on other nodes.
+   */
+  public static void abortWritersOf(ServingCluster cluster, Set<UUID> topicIds) {
+    Set<Long> writers = new HashSet<>();
+    for (DataGroup group : cluster.dataGroups()) {
+      for (var entry : report(cluster, group).firstWrites().entrySet()) {
+        if (entry.getValue().stream().anyMatch(write -> topicIds.contains(write.topicId()))) {
+          writers.add(entry.getKey());
+        }
+      }
+    }
+    if (writers.isEmpty()) {
+      return;
+    }
+    for (DataGroup group : cluster.dataGroups()) {
+      for (TransactionalId id : report(cluster, group).coordinatedIds()) {
+        if (writers.contains(id.producer().producerId())) {
+          var abort = new ForceAbort(id.transactionNumber(), false);
+          submit(cluster, group, new ApplyStep(id.name(), abort, OptionalLong.empty()));
+        }
+      }
+    }
+  }
+
+  private static TransactionReport report(ServingCluster cluster, DataGroup group) {
+    var query = new ReportTransactions(/* needsReadBarrier= */ true);
+    return LeaderRetry.call(cluster, () -> group.queryLeader(query));
+  }
+
+  /** Blocks until a coordinator on any node has applied a command, which must be idempotent. */
+  public static void submit(ServingCluster cluster, DataGroup group, TransactionCommand command) {
+    LeaderRetry.run(
+        cluster,
+        () -> {
+          CommandResult result = group.submit(command);
+          if (!(result instanceof CommandResult.Done)
+              && !(result instanceof CommandResult.TransactionOutcome)) {
+            throw DataGroup.commandFailed(
+                    ErrorCode.NO_LEADER, "data group " + group.number() + " is unavailable", result)
+                .exception();
+          }
+        });
   }
 
   private void tick() {

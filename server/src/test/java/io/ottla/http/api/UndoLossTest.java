@@ -347,13 +347,11 @@ class UndoLossTest {
     post("/cluster/c1/backup", "{}").problem(503, "bucket_unavailable");
   }
 
-  /** Also asserts that a dry run predicts the loss. */
+  /** Also asserts that a dry run has the same report, apart from what it does not count. */
   private JsonNode restore(String body) {
     JsonNode dryRun = api.restore("dry_run=true", json(body)).ok(201);
     JsonNode restored = api.restore(json(body)).ok(201);
-    for (String field : List.of("lost_events", "lost_jobs", "lost", "restored_queues")) {
-      assertThat(dryRun.path(field)).as(field).isEqualTo(restored.path(field));
-    }
+    assertThat(dryRun).isEqualTo(restored.deepCopy().asObject().without("scheduled_events"));
     return restored;
   }
 

@@ -13,17 +13,13 @@ import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -39,15 +35,18 @@ final class OffsetRestorer {
   private final GroupCoordinators coordinators;
 
   /** The restored topics, by their id in the backup. */
-  private final Map<UUID, RestorePlan.TopicCopy> topics = new HashMap<>();
+  private final Map<UUID, TopicCopy> topics;
 
   private final Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
-  private final Set<String> groups = new HashSet<>();
 
-  OffsetRestorer(Cluster cluster, GroupCoordinators coordinators, RestorePlan plan) {
+  OffsetRestorer(Cluster cluster, GroupCoordinators coordinators, List<TopicCopy> topics) {
     this.cluster = cluster;
     this.coordinators = coordinators;
-    plan.topics().forEach(copy -> topics.put(copy.source().id(), copy));
+    this.topics = bySourceId(topics);
+  }
+
+  private static Map<UUID, TopicCopy> bySourceId(List<TopicCopy> topics) {
+    return topics.stream().collect(Collectors.toMap(copy -> copy.source().id(), copy -> copy));
   }
 
   /**
@@ -57,7 +56,7 @@ final class OffsetRestorer {
   void commitAsync(Group group, ReplayedCluster backup) {
     List<RestoredCommit> commits = new ArrayList<>();
     for (Map.Entry<TopicPartition, CommittedOffset> entry : group.offsets().entrySet()) {
-      RestorePlan.TopicCopy copy = topics.get(entry.getKey().topicId());
+      TopicCopy copy = topics.get(entry.getKey().topicId());
       int partition = entry.getKey().partition();
       CommittedOffset committed = entry.getValue();
       if (copy != null && isRestorable(copy.source(), entry)) {
@@ -83,27 +82,26 @@ final class OffsetRestorer {
     return topic.hasPartition(commit.getKey().partition()) && commit.getValue().offset() >= 0;
   }
 
-  /** Returns the number of groups that have offsets to restore in these topics of a backup. */
-  static long countGroups(ReplayedCluster backup, List<Topic> topics) {
-    Map<UUID, Topic> byId =
-        topics.stream().collect(Collectors.toMap(Topic::id, Function.identity()));
-    Set<String> names = new HashSet<>();
+  /** Returns the groups of a backup that have offsets to restore in these topics. */
+  static List<Group> findGroups(ReplayedCluster backup, List<TopicCopy> topics) {
+    Map<UUID, TopicCopy> copies = bySourceId(topics);
+    List<Group> groups = new ArrayList<>();
     for (Group group : backup.namedGroups()) {
       for (Map.Entry<TopicPartition, CommittedOffset> entry : group.offsets().entrySet()) {
-        Topic topic = byId.get(entry.getKey().topicId());
-        if (topic != null && isRestorable(topic, entry)) {
-          names.add(group.name());
+        TopicCopy copy = copies.get(entry.getKey().topicId());
+        if (copy != null && isRestorable(copy.source(), entry)) {
+          groups.add(group);
+          break;
         }
       }
     }
-    return names.size();
+    return groups;
   }
 
   private void submit(String group, List<RestoredCommit> commits) {
     if (commits.isEmpty()) {
       return;
     }
-    groups.add(group);
     inFlight.add(
         CompletableFuture.runAsync(
             () -> coordinators.crossCoordinatorRequests().restore(cluster, group, commits),
@@ -113,12 +111,11 @@ final class OffsetRestorer {
     }
   }
 
-  /** Waits until all offsets are committed, and returns the number of groups. */
-  long finish() {
+  /** Waits until all offsets are committed. */
+  void finish() {
     while (!inFlight.isEmpty()) {
       await(inFlight.remove());
     }
-    return groups.size();
   }
 
   private static void await(CompletableFuture<Void> commit) {

@@ -38,7 +38,7 @@ final class QueueRestorer {
 
   private final ClusterView view;
   private final ReplayedCluster backup;
-  private final RestorePlan.TopicCopy copy;
+  private final TopicCopy copy;
   private final boolean replays;
   private final Map<Long, Long> damagedBySource;
   private final List<Match> matches = new ArrayList<>();
@@ -60,7 +60,7 @@ final class QueueRestorer {
   QueueRestorer(
       ClusterView view,
       ReplayedCluster backup,
-      RestorePlan.TopicCopy copy,
+      TopicCopy copy,
       boolean replays,
       Map<Long, Long> damagedBySource) {
     this.view = view;
@@ -162,9 +162,9 @@ final class QueueRestorer {
   }
 
   /** Returns the sorted names of the queues of these topics in a backup that a cluster lacks. */
-  static List<String> findMissing(ClusterView backup, List<Topic> topics, ClusterView cluster) {
+  static List<String> findMissing(ClusterView backup, List<TopicCopy> topics, ClusterView cluster) {
     return topics.stream()
-        .flatMap(topic -> backup.queuesOf(topic.name()).stream())
+        .flatMap(copy -> backup.queuesOf(copy.source().name()).stream())
         .map(Queue::name)
         .filter(name -> cluster.queue(name).isEmpty())
         .distinct()

@@ -26,6 +26,7 @@ import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.audit.OperationType;
 import io.ottla.service.admin.Clusters;
+import io.ottla.service.admin.backup.RestorePlan.Outcome;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -107,29 +108,6 @@ public final class RestoreBackup {
       return topics.isEmpty() && newName.isEmpty();
     }
   }
-
-  /**
-   * The result of a restore of topics.
-   *
-   * @param topics the names of the restored topics
-   * @param groups the number of groups whose committed offsets were restored
-   * @param restoredQueues the queues and webhooks whose progress was restored
-   * @param otherQueues those that consume a restored topic without its progress
-   * @param missingQueues the queues and webhooks named in the backup that do not exist in the
-   *     cluster; they are not restored
-   * @param scheduledEvents the number of restored events that are not due yet, or 0 if the progress
-   *     of all queues was restored
-   */
-  public record RestoreResult(
-      String cluster,
-      List<String> topics,
-      long groups,
-      List<String> restoredQueues,
-      List<String> otherQueues,
-      List<String> missingQueues,
-      long scheduledEvents,
-      TopicLoss loss,
-      RestorePointSummary source) {}
 
   /**
    * A request to restore an entire cluster.
@@ -266,23 +244,21 @@ public final class RestoreBackup {
             .with("as", request.newName())
             .with("commits", request.includeCommits())
             .with("queues", request.replaysQueues() ? "replay" : "continue");
-    SelectedBackup.Operation<RestoreResult> restore =
+    SelectedBackup.Operation<Outcome> restore =
         point -> {
           audit
               .as(OperationType.TOPIC_RESTORE, point.summary().cluster())
               .with("restore_point", point.summary().restorePoint());
           return copyTopics(point, selector, request, run);
         };
-    SelectedBackup.Operation<RestoreResult> select =
+    SelectedBackup.Operation<Outcome> select =
         backup -> useRestorePoint(backup, selector, request, restore);
-    RestoreResult result =
-        audit.call(
-            () -> {
-              RestoreResult restored = useBackupOfTopics(selector, request, select);
-              audit.in(restored.cluster()).with("topics", restored.topics());
-              return restored;
-            });
-    return RestoreReport.ofTopics(request, result);
+    return audit.call(
+        () -> {
+          Outcome outcome = useBackupOfTopics(selector, request, select);
+          audit.in(outcome.plan().clusterName()).with("topics", outcome.plan().topicNames());
+          return RestoreReport.ofTopics(outcome);
+        });
   }
 
   /** Like {@link #useBackup}, but falls back to {@link #selectOwnBackup} if there are several. */
@@ -367,7 +343,7 @@ public final class RestoreBackup {
         cluster -> new OwnHistory(cluster.identity(), cluster.view().backupWriters()));
   }
 
-  private RestoreResult copyTopics(
+  private Outcome copyTopics(
       SelectedBackup point,
       BackupSelector selector,
       RestoreRequest request,
@@ -377,24 +353,23 @@ public final class RestoreBackup {
     Optional<ErrorCode> failure = Optional.empty();
     try (ReplayedCluster backup = replay(point, selector, request, progress)) {
       TopicHistory history = TopicHistory.of(deployment, point);
-      backup.repeatErasures(
-          RestorePlan.select(backup.view(), request),
-          request.newName(),
-          history.latestErasures(point),
-          progress);
-      if (progress.record().isDryRun()) {
-        return previewTopics(backup, request, history);
+      List<Topic> topics = RestorePlan.select(backup.view(), request);
+      backup.repeatErasures(topics, request.newName(), history.latestErasures(point), progress);
+      boolean isDryRun = progress.record().isDryRun();
+      Optional<Cluster> target = findCluster(request.cluster().orElse(point.summary().cluster()));
+      if (!isDryRun) {
+        target = Optional.of(target.orElseGet(() -> createCluster(request, backup)));
+        skipIdsIfEmpty(target.get(), point);
       }
-      Cluster cluster = findOrCreateCluster(request, backup.view().identity().orElseThrow());
-      // A cluster without topics may stem from a restore that failed before this step.
-      if (cluster.view().topics().stream().allMatch(Topic::internal)) {
-        var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
-        var skip = new MetadataCommand.SkipIds(counters.consumers(), counters.producers());
-        cluster.submit(skip, SUBMIT_TIMEOUT);
+      if (target.isPresent()) {
+        deployment
+            .restorer()
+            .requireSpace(target.get(), topics.stream().mapToLong(backup::sizeBytes).sum());
       }
-      requireSpace(cluster, backup, request);
-      return new RestoreJob(cluster, backup, request, history, progress)
-          .run(coordinators, fence, deployment.topicClaimer());
+      RestorePlan plan = RestorePlan.of(target, backup, request, history);
+      return isDryRun
+          ? plan.outcome(/* pendingEvents= */ 0)
+          : new RestoreJob(plan, progress).run(coordinators, fence, deployment.topicClaimer());
     } catch (ServiceException e) {
       failure = Optional.of(e.code());
       throw e;
@@ -406,20 +381,13 @@ public final class RestoreBackup {
     }
   }
 
-  private RestoreResult previewTopics(
-      ReplayedCluster backup, RestoreRequest request, TopicHistory history) throws IOException {
-    String name = request.cluster().orElse(backup.summary().cluster());
-    Optional<Cluster> target = findCluster(name);
-    if (target.isPresent()) {
-      requireSpace(target.get(), backup, request);
+  /** A cluster without topics may stem from a restore that failed before this step. */
+  private static void skipIdsIfEmpty(Cluster cluster, SelectedBackup point) {
+    if (cluster.view().topics().stream().allMatch(Topic::internal)) {
+      var counters = point.unrecordedCounters(cluster.clock().millis(), new Random());
+      cluster.submit(
+          new MetadataCommand.SkipIds(counters.consumers(), counters.producers()), SUBMIT_TIMEOUT);
     }
-    return RestorePreview.of(target, backup, request, history);
-  }
-
-  private void requireSpace(Cluster cluster, ReplayedCluster backup, RestoreRequest request)
-      throws IOException {
-    List<Topic> topics = RestorePlan.select(backup.view(), request);
-    deployment.restorer().requireSpace(cluster, topics.stream().mapToLong(backup::sizeBytes).sum());
   }
 
   /** Replays a backup without the segments of the topics that are not requested. */
@@ -598,16 +566,11 @@ public final class RestoreBackup {
     return Optional.of(cluster);
   }
 
-  /** Returns the target cluster, creating it if it does not exist. */
-  private Cluster findOrCreateCluster(RestoreRequest request, ClusterIdentity source) {
-    String name = request.cluster().orElse(source.name());
-    Optional<Cluster> existing = findCluster(name);
-    if (existing.isPresent()) {
-      return existing.get();
-    }
+  private Cluster createCluster(RestoreRequest request, ReplayedCluster backup) {
+    ClusterIdentity source = backup.view().identity().orElseThrow();
     var settings =
         new Clusters.NewCluster(
-            name,
+            request.cluster().orElse(source.name()),
             OptionalInt.of(deployment.fitBrokerCount(source.brokers().size())),
             Optional.empty(),
             OptionalInt.of(source.defaultPartitions()),

@@ -1,5 +1,6 @@
 package io.ottla.service.admin.backup;
 
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueConstraints;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.cluster.restore.ReplayedCluster;
@@ -10,6 +11,7 @@ import io.ottla.cluster.runtime.TopicClaimer;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.transaction.TransactionCoordinators;
 import io.ottla.state.datagroup.DataCommand.AdvanceLogStartOffset;
 import io.ottla.state.datagroup.DataCommand.AppendAt;
 import io.ottla.state.datagroup.DataCommand.RestoreIds;
@@ -21,10 +23,13 @@ import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
+import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.ScheduleTable;
+import io.ottla.state.transaction.EventLoss;
+import io.ottla.state.transaction.TransactionCommand.RecordLosses;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Delay;
 import io.ottla.storage.record.RecordBatch;
@@ -39,19 +44,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A restore in progress, which writes the contents of a backup to partitions that are hidden from
- * clients. Not thread-safe.
+ * Executes a {@link RestorePlan}, by writing the contents of a backup to partitions that are hidden
+ * from clients. Not thread-safe.
  *
  * <p>Invariant: the topics are registered in the metadata before any data group creates their
  * partitions, and stay hidden until {@link #publish}. Partitions are dropped only after the
  * metadata group has abandoned the restore, after which {@code publish} is rejected. The topics
- * therefore appear completely or not at all, regardless of leader changes.
+ * therefore appear completely or not at all, regardless of leader changes. Once a topic is visible,
+ * no transaction is acknowledged whose events it lacks.
  */
 final class RestoreJob {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreJob.class);
@@ -65,37 +71,21 @@ final class RestoreJob {
 
   private final Cluster cluster;
   private final ReplayedCluster backup;
-  private final RestoreBackup.RestoreRequest request;
-  private final TopicHistory history;
+  private final RestorePlan plan;
   private final RestoreProgress progress;
   private final RestoreWriter writer;
   private final Set<TopicPartition> createdPartitions = new HashSet<>();
 
-  /** The queues whose progress was restored. */
-  private final Set<String> restoredQueues = new TreeSet<>();
-
-  /** The other queues of the restored topics. One with several topics can be in both sets. */
-  private final Set<String> otherQueues = new TreeSet<>();
-
-  private final List<MetadataCommand.FinishRestore.Undo> undos = new ArrayList<>();
-  private TopicLoss loss = TopicLoss.NONE;
-
   /** The number of restored events that are not due yet. */
-  private long scheduledEvents;
+  private long pendingEvents;
 
   private long copiedBytes;
   private long totalBytes;
 
-  RestoreJob(
-      Cluster cluster,
-      ReplayedCluster backup,
-      RestoreBackup.RestoreRequest request,
-      TopicHistory history,
-      RestoreProgress progress) {
-    this.history = history;
-    this.cluster = cluster;
-    this.backup = backup;
-    this.request = request;
+  RestoreJob(RestorePlan plan, RestoreProgress progress) {
+    this.cluster = plan.cluster().orElseThrow();
+    this.backup = plan.backup();
+    this.plan = plan;
     this.progress = progress;
     this.writer = new RestoreWriter(cluster);
   }
@@ -105,59 +95,92 @@ final class RestoreJob {
    *
    * <p>After a failure, the reconciler abandons the restore.
    */
-  RestoreBackup.RestoreResult run(
+  RestorePlan.Outcome run(
       GroupCoordinators coordinators, LeaderEpochFence fence, TopicClaimer claimer)
       throws IOException {
-    RestorePlan plan = RestorePlan.of(cluster, backup, request).claim(cluster, claimer);
+    List<Topic> topics = claimNames(claimer);
     totalBytes = plan.topics().stream().mapToLong(copy -> backup.sizeBytes(copy.source())).sum();
     var schemas =
-        new SchemaRestorer(cluster, backup.view().schemas(), plan, request.includesAllTopics());
-    schemas.check();
-    Map<Long, Long> lostJobs = backup.giveUpLostJobs(cluster.clock().wallMs());
+        new SchemaRestorer(
+            cluster, backup.view().schemas(), plan.topics(), plan.request().includesAllTopics());
     cluster.setRestoreRunning(true);
     try {
-      cluster.submit(new MetadataCommand.BeginRestore(plan.restoredTopics()), SUBMIT_TIMEOUT);
-      LOG.info("restore started: cluster={} topics={}", cluster.name(), plan.topics().size());
-      for (RestorePlan.TopicCopy copy : plan.topics()) {
+      cluster.submit(new MetadataCommand.BeginRestore(topics), SUBMIT_TIMEOUT);
+      LOG.info("restore started: cluster={} topics={}", cluster.name(), topics.size());
+      for (TopicCopy copy : plan.topics()) {
         for (int partition = 0; partition < copy.ranges().size(); partition++) {
           copyPartition(copy, partition, schemas);
         }
       }
       schemas.restore();
-      for (RestorePlan.TopicCopy copy : plan.topics()) {
-        restoreQueues(copy, lostJobs);
+      RestorePlan.Outcome outcome = plan.outcome(pendingEvents);
+      for (QueueRestorer queues : outcome.queues()) {
+        queues.restore(writer);
       }
-      OffsetRestorer offsets = new OffsetRestorer(cluster, coordinators, plan);
-      if (request.restoresCommits()) {
-        for (Group group : backup.namedGroups()) {
-          offsets.commitAsync(group, backup);
-        }
+      var offsets = new OffsetRestorer(cluster, coordinators, plan.topics());
+      for (Group group : plan.groups()) {
+        offsets.commitAsync(group, backup);
       }
-      for (Topic topic : plan.restoredTopics()) {
+      for (Topic topic : topics) {
         writer.requireInProgress(topic.id());
       }
-      long groups = offsets.finish();
-      new TransactionLosses(cluster, backup, plan).announce();
-      fence.raise(cluster, groupsOfReusedNames(plan));
-      if (!plan.topics().isEmpty()) {
-        publish(finishCommand(plan));
+      offsets.finish();
+      announceLosses();
+      fence.raise(cluster, groupsOfReusedNames(topics));
+      if (!topics.isEmpty()) {
+        publish(
+            new MetadataCommand.FinishRestore(
+                topics.stream().map(Topic::id).toList(), queueOffsets(), outcome.undos()));
       }
-      return reportCompletion(plan, groups);
+      logCompletion(outcome);
+      return outcome;
     } finally {
       cluster.setRestoreRunning(false);
     }
   }
 
+  /** Claims the names of the topics to create, and returns those topics with their precedence. */
+  private List<Topic> claimNames(TopicClaimer claimer) {
+    claimer.claim(
+        cluster.identity(),
+        plan.topicNames().stream().collect(Collectors.toMap(name -> name, _ -> Precedence.FIRST)));
+    return plan.topics().stream()
+        .map(copy -> copy.target().with(claimer.precedenceOf(cluster, copy.target().name())))
+        .toList();
+  }
+
+  /**
+   * Tells the transaction coordinators what the restore does not bring back. They keep their state,
+   * while event ids and sequences are restored or discarded with their partitions.
+   */
+  private void announceLosses() {
+    Set<UUID> deletedIds =
+        plan.topics().stream()
+            .filter(copy -> copy.isSourceDeleted(cluster))
+            .map(copy -> copy.source().id())
+            .collect(Collectors.toSet());
+    TransactionCoordinators.abortWritersOf(cluster, deletedIds);
+    for (DataGroup group : cluster.dataGroups()) {
+      List<EventLoss> losses =
+          plan.topics().stream()
+              .flatMap(copy -> copy.lossesOf(cluster, group.number(), backup).stream())
+              .toList();
+      if (!losses.isEmpty()) {
+        TransactionCoordinators.submit(cluster, group, new RecordLosses(plan.topicNames(), losses));
+      }
+    }
+  }
+
   /** Returns the data groups of the topics that take the name of a deleted one. */
-  private List<Integer> groupsOfReusedNames(RestorePlan plan) {
-    return plan.restoredTopics().stream()
+  private List<Integer> groupsOfReusedNames(List<Topic> topics) {
+    return topics.stream()
         .filter(topic -> cluster.view().deletedTopic(topic.name()).isPresent())
         .flatMap(topic -> topic.groupOfPartition().stream())
         .distinct()
         .toList();
   }
 
-  private void copyPartition(RestorePlan.TopicCopy copy, int partition, SchemaRestorer schemas)
+  private void copyPartition(TopicCopy copy, int partition, SchemaRestorer schemas)
       throws IOException {
     Topic topic = copy.target();
     LogBounds.Bounds range = copy.ranges().get(partition);
@@ -183,18 +206,6 @@ final class RestoreJob {
     }
   }
 
-  private void restoreQueues(RestorePlan.TopicCopy copy, Map<Long, Long> lostJobs)
-      throws IOException {
-    ClusterView view = cluster.view();
-    var queues = new QueueRestorer(view, backup, copy, request.replaysQueues(), lostJobs);
-    queues.restore(writer);
-    restoredQueues.addAll(queues.restoredQueues());
-    otherQueues.addAll(queues.otherQueues());
-    TopicHistory.Comparison comparison = history.compare(backup, copy, queues);
-    loss = loss.plus(comparison.loss());
-    comparison.undo().ifPresent(undos::add);
-  }
-
   private static void requireCodec(Topic topic, RecordBatch batch) {
     if (!batch.compression().isAvailable()) {
       throw new ServiceException(
@@ -208,8 +219,7 @@ final class RestoreJob {
    * Appends batches at their original offsets. The first may begin below the start offset. They get
    * exactly the due times of the backup's index, because the states of queues refer to it.
    */
-  private void append(
-      RestorePlan.TopicCopy copy, int partition, ByteBuffer batches, long startOffset)
+  private void append(TopicCopy copy, int partition, ByteBuffer batches, long startOffset)
       throws IOException {
     Topic topic = copy.target();
     ScheduleTable schedules = backup.queues(copy.source(), partition).schedules();
@@ -228,7 +238,7 @@ final class RestoreJob {
               schedules.delaysOf(
                   copy.source().id(), partition, batch.baseOffset(), batch.nextOffset()));
       for (Delay delay : pendingDelays(topic, batch)) {
-        scheduledEvents += delay.end() - delay.first();
+        pendingEvents += delay.end() - delay.first();
       }
       int appendBytes = DataEntryCodec.sizeBytes(append);
       if (appends.size() == MAX_COMMANDS_PER_ENTRY
@@ -290,51 +300,37 @@ final class RestoreJob {
     return true;
   }
 
-  private MetadataCommand.FinishRestore finishCommand(RestorePlan plan) {
+  /** Returns the offsets at which queues without restored progress continue, by topic name. */
+  private Map<String, List<Long>> queueOffsets() {
     Map<String, List<Long>> queueOffsets = new HashMap<>();
-    if (!request.replaysQueues()) {
-      for (RestorePlan.TopicCopy copy : plan.topics()) {
+    if (!plan.request().replaysQueues()) {
+      for (TopicCopy copy : plan.topics()) {
         queueOffsets.put(
             copy.target().name(), copy.ranges().stream().map(LogBounds.Bounds::endOffset).toList());
       }
     }
-    return new MetadataCommand.FinishRestore(
-        plan.restoredTopics().stream().map(Topic::id).toList(), queueOffsets, undos);
+    return queueOffsets;
   }
 
-  private RestoreBackup.RestoreResult reportCompletion(RestorePlan plan, long groups) {
-    List<String> topicNames = plan.restoredTopics().stream().map(Topic::name).toList();
-    List<Topic> sources = plan.topics().stream().map(RestorePlan.TopicCopy::source).toList();
-    List<String> missingQueues = QueueRestorer.findMissing(backup.view(), sources, cluster.view());
+  private void logCompletion(RestorePlan.Outcome outcome) {
     LOG.info(
         "restore completed: cluster={} topics={} groups={} restoredQueues={} otherQueues={}"
             + " replay={} lostEvents={} lostJobs={}",
         cluster.name(),
-        topicNames.size(),
-        groups,
-        restoredQueues.size(),
-        otherQueues.size(),
-        request.replaysQueues(),
-        describe(loss.events()),
-        describe(loss.jobs()));
-    long unchangedJobs = otherQueues.isEmpty() && missingQueues.isEmpty() ? 0 : scheduledEvents;
-    if (unchangedJobs > 0) {
+        plan.topics().size(),
+        plan.groupCount(),
+        outcome.restoredQueues().size(),
+        outcome.otherQueues().size(),
+        plan.request().replaysQueues(),
+        describe(outcome.loss().events()),
+        describe(outcome.loss().jobs()));
+    if (outcome.scheduledEvents() > 0) {
       LOG.warn(
           "in queues whose progress was not restored, jobs are due at their original times, even if"
               + " they were cancelled or rescheduled: cluster={} events={}",
           cluster.name(),
-          unchangedJobs);
+          outcome.scheduledEvents());
     }
-    return new RestoreBackup.RestoreResult(
-        cluster.name(),
-        topicNames,
-        groups,
-        List.copyOf(restoredQueues),
-        List.copyOf(otherQueues),
-        missingQueues,
-        unchangedJobs,
-        loss,
-        backup.summary());
   }
 
   private static String describe(OptionalLong count) {

@@ -59,22 +59,25 @@ final class RestoreReport {
             point.repeatedErasures()));
   }
 
-  static String ofTopics(RestoreBackup.RestoreRequest request, RestoreBackup.RestoreResult result) {
+  static String ofTopics(RestorePlan.Outcome outcome) {
+    RestorePlan plan = outcome.plan();
+    RestorePointSummary point = plan.backup().summary();
+    boolean replays = plan.request().replaysQueues();
     return MAPPER.writeValueAsString(
         new TopicsJson(
-            result.cluster(),
-            result.source().restorePoint(),
-            result.source().time(),
-            result.topics(),
-            result.groups(),
-            result.loss().events(),
-            result.loss().jobs(),
-            result.loss().ranges(),
-            result.restoredQueues(),
-            request.replaysQueues() ? List.of() : result.otherQueues(),
-            request.replaysQueues() ? result.otherQueues() : List.of(),
-            result.missingQueues(),
-            result.scheduledEvents(),
-            result.source().repeatedErasures()));
+            plan.clusterName(),
+            point.restorePoint(),
+            point.time(),
+            plan.topicNames(),
+            plan.groupCount(),
+            outcome.loss().events(),
+            outcome.loss().jobs(),
+            outcome.loss().ranges(),
+            outcome.restoredQueues(),
+            replays ? List.of() : outcome.otherQueues(),
+            replays ? outcome.otherQueues() : List.of(),
+            outcome.missingQueues(),
+            outcome.scheduledEvents(),
+            point.repeatedErasures()));
   }
 }

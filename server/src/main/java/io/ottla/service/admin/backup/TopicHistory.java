@@ -69,7 +69,7 @@ final class TopicHistory {
   }
 
   /** Compares a restored topic with what its original has had last. Blocks to query the leaders. */
-  Comparison compare(ReplayedCluster backup, RestorePlan.TopicCopy copy, QueueRestorer queues)
+  Comparison compare(ReplayedCluster backup, TopicCopy copy, QueueRestorer queues)
       throws IOException {
     Topic source = copy.source();
     Optional<ClusterView> latest = local.map(Cluster::view).or(() -> newest);
@@ -121,8 +121,7 @@ final class TopicHistory {
    * Returns the offsets from the end of each restored partition on. Returns empty if the end
    * offsets are unknown, or if an unclean recovery has lowered them.
    */
-  private static Optional<List<EventRange>> rangesUpTo(
-      List<Long> endOffsets, RestorePlan.TopicCopy copy) {
+  private static Optional<List<EventRange>> rangesUpTo(List<Long> endOffsets, TopicCopy copy) {
     if (endOffsets.size() < copy.ranges().size()) {
       return Optional.empty();
     }
