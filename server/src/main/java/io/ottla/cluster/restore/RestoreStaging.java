@@ -129,7 +129,7 @@ public final class RestoreStaging implements AutoCloseable {
         });
   }
 
-  /** Returns this node's bucket. */
+  /** Returns this node's bucket, or throws {@link #NO_BUCKET}. */
   public Bucket bucket() {
     return bucket.orElseThrow(NO_BUCKET::exception);
   }

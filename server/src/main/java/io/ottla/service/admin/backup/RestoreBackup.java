@@ -61,6 +61,7 @@ public final class RestoreBackup {
   private final GroupCoordinators coordinators;
   private final InstantSource clock;
   private final LeaderEpochFence fence;
+  private final RestoreStaging staging;
 
   /** Held while a restore is started or a backup is deleted. Nothing waits for it. */
   private final AtomicBoolean isBusy = new AtomicBoolean();
@@ -70,6 +71,7 @@ public final class RestoreBackup {
     this.coordinators = coordinators;
     this.clock = clock;
     this.fence = LeaderEpochFence.register(deployment);
+    this.staging = deployment.restorer().staging();
   }
 
   /**
@@ -349,16 +351,25 @@ public final class RestoreBackup {
       RestoreRequest request,
       RestoreTracker.Run progress)
       throws IOException {
-    checkTopicNames(point, request);
+    // The usual mistakes are rejected before the replay, which can take hours.
+    String clusterName = request.cluster().orElse(point.summary().cluster());
+    Optional<Cluster> existing = tryResolve(Optional.of(clusterName));
+    if (existing.isEmpty()) {
+      requireUnreservedName(clusterName);
+    }
+    List<Topic> topics = RestorePlan.select(point.readMetadata(), request);
+    for (Topic topic : topics) {
+      existing.ifPresent(
+          cluster -> RestorePlan.requireUnused(cluster, request.newName().orElse(topic.name())));
+    }
     Optional<ErrorCode> failure = Optional.empty();
-    try (ReplayedCluster backup = replay(point, selector, request, progress)) {
+    try (ReplayedCluster backup = replay(point, topics, selector.acceptsLoss(), progress)) {
       TopicHistory history = TopicHistory.of(deployment, point);
-      List<Topic> topics = RestorePlan.select(backup.view(), request);
       backup.repeatErasures(topics, request.newName(), history.latestErasures(point), progress);
       boolean isDryRun = progress.record().isDryRun();
-      Optional<Cluster> target = findCluster(request.cluster().orElse(point.summary().cluster()));
+      Optional<Cluster> target = findCluster(clusterName);
       if (!isDryRun) {
-        target = Optional.of(target.orElseGet(() -> createCluster(request, backup)));
+        target = Optional.of(target.orElseGet(() -> createCluster(clusterName, backup)));
         skipIdsIfEmpty(target.get(), point);
       }
       if (target.isPresent()) {
@@ -366,7 +377,7 @@ public final class RestoreBackup {
             .restorer()
             .requireSpace(target.get(), topics.stream().mapToLong(backup::sizeBytes).sum());
       }
-      RestorePlan plan = RestorePlan.of(target, backup, request, history);
+      RestorePlan plan = RestorePlan.of(target, backup, topics, request, history);
       return isDryRun
           ? plan.outcome(/* pendingEvents= */ 0)
           : new RestoreJob(plan, progress).run(coordinators, fence, deployment.topicClaimer());
@@ -377,7 +388,7 @@ public final class RestoreBackup {
       failure = Optional.of(RestoreErrors.of(e).code());
       throw e;
     } finally {
-      deployment.restorer().endReplay(failure);
+      staging.endRestore(failure);
     }
   }
 
@@ -392,34 +403,12 @@ public final class RestoreBackup {
 
   /** Replays a backup without the segments of the topics that are not requested. */
   private ReplayedCluster replay(
-      SelectedBackup backup,
-      BackupSelector selector,
-      RestoreRequest request,
-      RestoreProgress progress)
+      SelectedBackup backup, List<Topic> topics, boolean acceptsLoss, RestoreProgress progress)
       throws IOException {
-    Set<UUID> topics =
-        RestorePlan.select(backup.readMetadata(), request).stream()
-            .map(Topic::id)
-            .collect(Collectors.toSet());
-    var scope = new RestoreScope(Optional.of(topics), Set.of(), List.of());
-    return deployment
-        .restorer()
-        .replay(
-            backup, selector.acceptsLoss() ? backup.findDamage(scope, progress) : scope, progress);
-  }
-
-  /** Rejects the usual mistakes before the replay, which can take hours. */
-  private void checkTopicNames(SelectedBackup backup, RestoreRequest request) throws IOException {
-    String name = request.cluster().orElse(backup.summary().cluster());
-    Optional<Cluster> target = tryResolve(Optional.of(name));
-    if (target.isEmpty()) {
-      requireUnreservedName(name);
-    }
-    for (Topic topic : RestorePlan.select(backup.readMetadata(), request)) {
-      if (target.isPresent()) {
-        RestorePlan.requireUnused(target.get(), request.newName().orElse(topic.name()));
-      }
-    }
+    Set<UUID> ids = topics.stream().map(Topic::id).collect(Collectors.toSet());
+    var scope = new RestoreScope(Optional.of(ids), Set.of(), List.of());
+    return staging.replay(
+        backup, acceptsLoss ? backup.findDamage(scope, progress) : scope, progress);
   }
 
   private void requireUnreservedName(String name) {
@@ -519,7 +508,7 @@ public final class RestoreBackup {
 
   private <T> T useBackup(BackupSelector selector, SelectedBackup.Operation<T> operation) {
     try (ObjectStore external = selector.from().map(BucketUrl::open).orElse(null)) {
-      ObjectStore store = external == null ? deployment.restorer().bucket() : external;
+      ObjectStore store = external == null ? staging.bucket() : external;
       return SelectedBackup.use(
           store,
           selector.cluster(),
@@ -566,11 +555,11 @@ public final class RestoreBackup {
     return Optional.of(cluster);
   }
 
-  private Cluster createCluster(RestoreRequest request, ReplayedCluster backup) {
+  private Cluster createCluster(String name, ReplayedCluster backup) {
     ClusterIdentity source = backup.view().identity().orElseThrow();
     var settings =
         new Clusters.NewCluster(
-            request.cluster().orElse(source.name()),
+            name,
             OptionalInt.of(deployment.fitBrokerCount(source.brokers().size())),
             Optional.empty(),
             OptionalInt.of(source.defaultPartitions()),
