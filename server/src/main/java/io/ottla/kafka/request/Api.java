@@ -1,9 +1,12 @@
 package io.ottla.kafka.request;
 
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.result.ErrorCode;
 import java.time.Duration;
+import java.util.function.Function;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The definition of a supported Kafka API: its versions and handler. Immutable.
@@ -11,9 +14,14 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * @param <T> the generated request class, which must match {@code key}
  * @param minVersion the lowest supported version, inclusive
  * @param maxVersion the highest supported version, inclusive
+ * @param errors maps the code of a rejection that the handler throws to the response's error
  */
 public record Api<T extends ApiMessage>(
-    ApiKeys key, short minVersion, short maxVersion, Handler<T> handler) {
+    ApiKeys key,
+    short minVersion,
+    short maxVersion,
+    Handler<T> handler,
+    Function<ErrorCode, Errors> errors) {
   private static final int MAX_CONCURRENT_LISTINGS = 4;
   private static final Duration LISTING_TIMEOUT = Duration.ofSeconds(30);
 
@@ -30,7 +38,12 @@ public record Api<T extends ApiMessage>(
   /** Defines an API. */
   public static <T extends ApiMessage> Api<T> of(
       ApiKeys key, int minVersion, int maxVersion, Handler<T> handler) {
-    return new Api<>(key, (short) minVersion, (short) maxVersion, handler);
+    return new Api<>(key, (short) minVersion, (short) maxVersion, handler, ErrorCodes::of);
+  }
+
+  /** Returns a copy that maps rejections differently from {@link ErrorCodes#of}. */
+  public Api<T> withErrors(Function<ErrorCode, Errors> mapping) {
+    return new Api<>(key, minVersion, maxVersion, handler, mapping);
   }
 
   /**

@@ -62,7 +62,7 @@ public sealed interface Response {
   interface Deferred {
     /**
      * Blocks until the result is available: {@link Ready}, {@link NoResponse} or {@link Close}.
-     * Called once.
+     * Called once. May reject the request, like {@link Handler#handle}.
      */
     Response await() throws InterruptedException;
   }

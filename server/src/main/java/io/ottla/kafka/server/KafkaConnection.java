@@ -22,6 +22,7 @@ import io.ottla.kafka.wire.TransportLayer;
 import io.ottla.kafka.wire.WrongPortResponse;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.EvictableClient;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedRequest;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
 import java.io.EOFException;
@@ -308,6 +309,8 @@ final class KafkaConnection implements EvictableClient {
       throws IOException, InterruptedException {
     try {
       return request.claimant.call(() -> handle(api, request));
+    } catch (ServiceException e) {
+      return request.errorResponse(e);
     } catch (IOException | InterruptedException | RuntimeException e) {
       throw e;
     } catch (Exception e) {
@@ -457,7 +460,27 @@ final class KafkaConnection implements EvictableClient {
 
     @Override
     public Response await() throws InterruptedException {
-      return claimant.call(Objects.requireNonNull(deferred).response()::await);
+      return await(Objects.requireNonNull(deferred).response());
+    }
+
+    private Response await(Response.Deferred response) throws InterruptedException {
+      try {
+        return claimant.call(response::await);
+      } catch (ServiceException e) {
+        return errorResponse(e);
+      }
+    }
+
+    /**
+     * Translates a rejection that a handler has thrown. As in Kafka, the connection is closed if no
+     * response can carry the error, as with {@code acks=0}.
+     */
+    Response errorResponse(ServiceException rejection) {
+      Errors error = api.errors().apply(rejection.code());
+      return ErrorResponses.withoutItems(api.key(), header.version(), error)
+          .or(() -> ErrorResponses.forRequest(api.key(), header.version(), frame, error))
+          .<Response>map(Response.Ready::new)
+          .orElseGet(() -> new Response.Close(rejection.error().detail(), error));
     }
 
     /** Releases the request's memory before it blocks. */
@@ -466,7 +489,7 @@ final class KafkaConnection implements EvictableClient {
         return response;
       }
       frame.close();
-      return claimant.call(detached::await);
+      return await(detached);
     }
 
     @Override

@@ -2,10 +2,13 @@ package io.ottla.kafka.server;
 
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
+import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
+import io.ottla.kafka.wire.ErrorResponses;
 import io.ottla.kafka.wire.ProduceReader;
+import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
 import java.util.List;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -13,6 +16,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.NodeEndpoint;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ProduceResponse;
 
 /**
@@ -59,9 +63,16 @@ final class ProduceInParts {
 
   private Response handleNextPart(ProduceReader reader) throws IOException, InterruptedException {
     try (ProduceReader.Part part = reader.nextPart()) {
-      Response response =
-          handler.handle(new Call<>(version, part.body(), broker, client, part.budget()));
-      return response instanceof Response.Pending pending ? pending.response().await() : response;
+      try {
+        Response response =
+            handler.handle(new Call<>(version, part.body(), broker, client, part.budget()));
+        return response instanceof Response.Pending pending ? pending.response().await() : response;
+      } catch (ServiceException e) {
+        Errors error = ErrorCodes.of(e.code());
+        return ErrorResponses.forPart(part.body(), version, error)
+            .<Response>map(Response.Ready::new)
+            .orElseGet(() -> new Response.Close(e.error().detail(), error));
+      }
     }
   }
 

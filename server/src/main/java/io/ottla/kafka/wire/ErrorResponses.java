@@ -1,11 +1,16 @@
 package io.ottla.kafka.wire;
 
 import java.util.Optional;
+import java.util.function.Supplier;
+import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.ProduceRequest;
 
 /**
  * Builds error responses without invoking a handler. The error fields differ from API to API, so
@@ -29,13 +34,41 @@ public final class ErrorResponses {
     if (request.budget().requestElements() > MAX_ELEMENTS) {
       return Optional.empty();
     }
-    ByteBufferAccessor in = new ByteBufferAccessor(request.bytes().duplicate().rewind());
-    FrameHeader.of(request.bytes()).readClientId(key, in);
+    return build(
+        error,
+        () -> {
+          ByteBufferAccessor in = new ByteBufferAccessor(request.bytes().duplicate().rewind());
+          FrameHeader.of(request.bytes()).readClientId(key, in);
+          return AbstractRequest.parseRequest(key, version, in).request;
+        });
+  }
+
+  /** Like {@link #forRequest}, for one part of a large Produce request. */
+  public static Optional<AbstractResponse> forPart(
+      ProduceRequestData part, short version, Errors error) {
+    return build(error, () -> new ProduceRequest(part, version));
+  }
+
+  /**
+   * Returns a response with a top-level error, which does not depend on the request's content.
+   * Returns empty if this version of the API has only errors per item.
+   */
+  public static Optional<AbstractResponse> withoutItems(ApiKeys key, short version, Errors error) {
     try {
-      return Optional.ofNullable(
-          AbstractRequest.parseRequest(key, version, in)
-              .request
-              .getErrorResponse(error.exception()));
+      var emptyRequest = MessageUtil.toByteBufferAccessor(key.messageType.newRequest(), version);
+      return build(error, () -> AbstractRequest.parseRequest(key, version, emptyRequest).request)
+          // Serializing drops the error if the version has no field for it.
+          .map(response -> MessageUtil.toByteBufferAccessor(response.data(), version))
+          .map(bytes -> AbstractResponse.parseResponse(key, bytes, version))
+          .filter(response -> response.errorCounts().containsKey(error));
+    } catch (UnsupportedVersionException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static Optional<AbstractResponse> build(Errors error, Supplier<AbstractRequest> request) {
+    try {
+      return Optional.ofNullable(request.get().getErrorResponse(error.exception()));
     } catch (RuntimeException e) {
       // The library has no response for some requests that it can parse, such as null records.
       return Optional.empty();
