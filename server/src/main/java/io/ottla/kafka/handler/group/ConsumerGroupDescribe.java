@@ -4,8 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.state.group.ConsumerMetadata;
 import io.ottla.state.group.ConsumerRequest;
@@ -55,29 +54,23 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
     if (coordinatorError.isPresent()) {
       return errorResult(groupId, coordinatorError.get(), coordinatorError.get().message());
     }
-    var result =
-        ServiceResult.of(
-            () ->
-                call.services()
-                    .coordinatedGroups(call.permissions())
-                    .describe(call.broker().cluster(), groupId));
-    return switch (result) {
-      case ServiceResult.Rejected<CoordinatedGroup>(ServiceError error) ->
-          errorResult(groupId, GroupErrors.of(error.code()), error.detail());
-      case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
-          GroupStates.type(group).equals(GroupStates.CONSUMER)
-              ? describe(group, call.budget())
-                  .setAuthorizedOperations(
-                      GroupOperations.of(
-                          call.broker(),
-                          call.client(),
-                          groupId,
-                          call.body().includeAuthorizedOperations()))
-              : errorResult(
-                  groupId,
-                  Errors.GROUP_ID_NOT_FOUND,
-                  "the group does not use the consumer protocol");
-    };
+    CoordinatedGroup group;
+    try {
+      group =
+          call.services()
+              .coordinatedGroups(call.permissions())
+              .describe(call.broker().cluster(), groupId);
+    } catch (ServiceException e) {
+      return errorResult(groupId, GroupErrors.of(e.code()), e.error().detail());
+    }
+    if (!GroupStates.type(group).equals(GroupStates.CONSUMER)) {
+      return errorResult(
+          groupId, Errors.GROUP_ID_NOT_FOUND, "the group does not use the consumer protocol");
+    }
+    return describe(group, call.budget())
+        .setAuthorizedOperations(
+            GroupOperations.of(
+                call.broker(), call.client(), groupId, call.body().includeAuthorizedOperations()));
   }
 
   private static DescribedGroup errorResult(String groupId, Errors error, String message) {

@@ -5,13 +5,14 @@ import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.kafka.TopicPatterns;
 import io.ottla.state.group.ConsumerCoordinator;
 import io.ottla.state.group.ConsumerHeartbeatResult;
 import io.ottla.state.group.ConsumerMetadata;
 import io.ottla.state.group.ConsumerRequest;
 import io.ottla.state.group.ServerAssignor;
+import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.model.TopicPartition;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -60,34 +61,29 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
     }
     String memberId = body.memberId().isEmpty() ? Uuid.randomUuid().toString() : body.memberId();
     ConsumerRequest request = toRequest(call, memberId, assignor);
-    var result =
-        ServiceResult.of(
-            () ->
-                call.services()
-                    .groupMembership(call.permissions())
-                    .heartbeat(call.broker().cluster(), request));
-    fullGroups.report(body.groupId(), result);
-    if (result instanceof ServiceResult.Rejected<?>(ServiceError failure)) {
-      return errorResponse(errorOf(failure), failure.detail());
+    KafkaGroupReply<ConsumerHeartbeatResult> reply;
+    try {
+      reply =
+          call.services()
+              .groupMembership(call.permissions())
+              .heartbeat(call.broker().cluster(), request);
+    } catch (ServiceException e) {
+      return errorResponse(errorOf(e.error()), e.error().detail());
     }
-    Optional<ConsumerHeartbeatResult> heartbeat = GroupErrors.value(result);
-    if (heartbeat.isEmpty()) {
-      Errors error = GroupErrors.of(result);
+    fullGroups.report(body.groupId(), reply);
+    if (!(reply instanceof KafkaGroupReply.Ready(ConsumerHeartbeatResult heartbeat))) {
+      Errors error = GroupErrors.ofReply(reply);
       return errorResponse(error, error.message());
     }
-    call.budget().reserveElements(heartbeat.get().assigned().map(Set::size).orElse(0));
+    call.budget().reserveElements(heartbeat.assigned().map(Set::size).orElse(0));
     return new Response.Ready(
         new ConsumerGroupHeartbeatResponse(
             new ConsumerGroupHeartbeatResponseData()
                 .setMemberId(memberId)
-                .setMemberEpoch(heartbeat.get().epoch())
+                .setMemberEpoch(heartbeat.epoch())
                 .setHeartbeatIntervalMs(ConsumerCoordinator.HEARTBEAT_INTERVAL_MS)
                 .setAssignment(
-                    heartbeat
-                        .get()
-                        .assigned()
-                        .map(ConsumerGroupHeartbeat::toAssignment)
-                        .orElse(null))));
+                    heartbeat.assigned().map(ConsumerGroupHeartbeat::toAssignment).orElse(null))));
   }
 
   private static ConsumerRequest toRequest(

@@ -4,18 +4,17 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.Done;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.queue.Queues;
+import io.ottla.service.queue.ServedQueue;
+import java.util.LinkedHashSet;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResultCollection;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DeleteGroupsResponse;
 
 /**
@@ -26,43 +25,32 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
   @Override
   public Response handle(Call<DeleteGroupsRequestData> call) {
     var results = new DeletableGroupResultCollection();
-    call.body().groupsNames().stream()
-        .distinct()
-        .forEach(
-            groupId -> {
-              call.budget().step();
-              Errors error =
-                  GroupErrors.checkCoordinator(call.broker(), groupId)
-                      .orElseGet(() -> delete(call, groupId));
-              results.add(
-                  new DeletableGroupResult().setGroupId(groupId).setErrorCode(error.code()));
-            });
+    for (String groupId : new LinkedHashSet<>(call.body().groupsNames())) {
+      call.budget().step();
+      var result = new DeletableGroupResult().setGroupId(groupId);
+      try {
+        delete(call, groupId);
+      } catch (ServiceException e) {
+        result.setErrorCode(GroupErrors.of(e.code()).code());
+      }
+      results.add(result);
+    }
     return new Response.Ready(
         new DeleteGroupsResponse(new DeleteGroupsResponseData().setResults(results)));
   }
 
-  private static Errors delete(Call<DeleteGroupsRequestData> call, String groupId) {
+  private static void delete(Call<DeleteGroupsRequestData> call, String groupId) {
+    GroupErrors.requireCoordinator(call.broker(), groupId);
     ServingCluster cluster = call.broker().cluster();
     Queues queues = call.services().queues(call.permissions(), Action.MANAGE_QUEUE);
-    ServiceResult<Done> result =
-        queues.exists(cluster, groupId)
-            ? AuditedOperation.begin(OperationType.QUEUE_DELETE, groupId)
-                .in(cluster.name())
-                .endIfRejected(
-                    ServiceResult.of(() -> queues.find(cluster, groupId))
-                        .then(
-                            arg0 ->
-                                ServiceResult.of(
-                                    () -> call.services().shareMembers().requireNoMembers(arg0))))
-                .then(
-                    queue ->
-                        ServiceResult.ofVoid(() -> queues.delete(queue, /* isForced= */ false)))
-            : ServiceResult.ofVoid(
-                () ->
-                    call.services().coordinatedGroups(call.permissions()).delete(cluster, groupId));
-    return switch (result) {
-      case ServiceResult.Ok<Done> _ -> Errors.NONE;
-      case ServiceResult.Rejected<Done>(ServiceError error) -> GroupErrors.of(error.code());
-    };
+    if (queues.exists(cluster, groupId)) {
+      var audit = AuditedOperation.begin(OperationType.QUEUE_DELETE, groupId).in(cluster.name());
+      ServedQueue queue =
+          audit.precheck(
+              () -> call.services().shareMembers().requireNoMembers(queues.find(cluster, groupId)));
+      queues.delete(queue, /* isForced= */ false);
+    } else {
+      call.services().coordinatedGroups(call.permissions()).delete(cluster, groupId);
+    }
   }
 }

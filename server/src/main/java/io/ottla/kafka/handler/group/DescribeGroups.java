@@ -4,8 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.state.group.classic.ClassicDescription;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
@@ -49,32 +48,28 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
     if (coordinatorError.isPresent()) {
       return new DescribedGroup().setGroupId(groupId).setErrorCode(coordinatorError.get().code());
     }
-    var result =
-        ServiceResult.of(
-            () ->
-                call.services()
-                    .coordinatedGroups(call.permissions())
-                    .describe(call.broker().cluster(), groupId));
-    return switch (result) {
-      case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
-          describe(call, group)
-              .setAuthorizedOperations(
-                  GroupOperations.of(
-                      call.broker(),
-                      call.client(),
-                      groupId,
-                      call.body().includeAuthorizedOperations()));
-      case ServiceResult.Rejected<CoordinatedGroup>(ServiceError failure) -> {
-        boolean isDead =
-            failure.code() == ErrorCode.GROUP_NOT_FOUND && call.version() < GROUP_NOT_FOUND_VERSION;
-        Errors error = isDead ? Errors.NONE : GroupErrors.of(failure.code());
-        yield new DescribedGroup()
-            .setGroupId(groupId)
-            .setErrorCode(error.code())
-            .setErrorMessage(call.version() < GROUP_NOT_FOUND_VERSION ? null : failure.detail())
-            .setGroupState("Dead");
-      }
-    };
+    CoordinatedGroup group;
+    try {
+      group =
+          call.services()
+              .coordinatedGroups(call.permissions())
+              .describe(call.broker().cluster(), groupId);
+    } catch (ServiceException e) {
+      boolean isLegacy = call.version() < GROUP_NOT_FOUND_VERSION;
+      Errors error =
+          isLegacy && e.code() == ErrorCode.GROUP_NOT_FOUND
+              ? Errors.NONE
+              : GroupErrors.of(e.code());
+      return new DescribedGroup()
+          .setGroupId(groupId)
+          .setErrorCode(error.code())
+          .setErrorMessage(isLegacy ? null : e.error().detail())
+          .setGroupState("Dead");
+    }
+    return describe(call, group)
+        .setAuthorizedOperations(
+            GroupOperations.of(
+                call.broker(), call.client(), groupId, call.body().includeAuthorizedOperations()));
   }
 
   private static DescribedGroup describe(Call<?> call, CoordinatedGroup group) {

@@ -1,7 +1,6 @@
 package io.ottla.kafka.handler.group;
 
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
 import java.time.Duration;
@@ -32,9 +31,9 @@ final class FullGroupLog {
   // Guarded by this.
   private final Map<KafkaGroupError, Long> lastLoggedNanos = new EnumMap<>(KafkaGroupError.class);
 
-  /** Logs the result if it is a rejection at one of the group's limits. */
-  void report(String group, ServiceResult<? extends KafkaGroupReply<?>> result) {
-    if (result.toOptional().orElse(null) instanceof KafkaGroupReply.Rejected<?>(var error)
+  /** Logs the reply if it is a rejection at one of the group's limits. */
+  void report(String group, KafkaGroupReply<?> reply) {
+    if (reply instanceof KafkaGroupReply.Rejected<?>(var error)
         && REASONS.containsKey(error)
         && isDue(error)) {
       LOG.warn(

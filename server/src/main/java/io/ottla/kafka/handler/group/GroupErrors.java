@@ -3,8 +3,7 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.ErrorCodes;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
@@ -27,12 +26,11 @@ public final class GroupErrors {
     return broker.isLeaderOf(dataGroup) ? Optional.empty() : Optional.of(Errors.NOT_COORDINATOR);
   }
 
-  /** Returns the error of a service result, or {@code NONE} on success. */
-  static <T> Errors of(ServiceResult<KafkaGroupReply<T>> result) {
-    return switch (result) {
-      case ServiceResult.Rejected<KafkaGroupReply<T>>(ServiceError error) -> of(error.code());
-      case ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply<T> reply) -> ofReply(reply);
-    };
+  /** Like {@link #checkCoordinator}, but throws a rejection that maps to that error. */
+  static void requireCoordinator(ListenerBroker broker, String group) {
+    if (checkCoordinator(broker, group).isPresent()) {
+      throw new ServiceException(ErrorCode.NO_LEADER, "this broker does not coordinate the group");
+    }
   }
 
   /** Returns the error of a coordinator reply, or {@code NONE} on success. */
@@ -43,13 +41,6 @@ public final class GroupErrors {
       case KafkaGroupReply.Waiting<T> _ ->
           throw new IllegalStateException("the service returned a reply that is still pending");
     };
-  }
-
-  /** Returns the value of a result, or empty if it is an error. */
-  static <T> Optional<T> value(ServiceResult<KafkaGroupReply<T>> result) {
-    return result instanceof ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply.Ready<T>(T value))
-        ? Optional.of(value)
-        : Optional.empty();
   }
 
   /** Maps a service error code to the Kafka error for group APIs. */

@@ -4,11 +4,13 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
+import io.ottla.service.consumer.kafka.GroupMembership.PendingReply;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -55,29 +57,42 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
     short version = call.version();
     String group = call.body().groupId();
     String memberId = call.body().memberId();
-    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), group);
-    if (coordinatorError.isPresent()) {
-      return errorResponse(version, coordinatorError.get(), memberId);
-    }
-    ClassicRequest.Join request = toJoinRequest(call);
-    String newMemberId = request.newMemberId();
     RequestBudget budget = call.budget();
-    var reply =
-        call.services().groupMembership(call.permissions()).join(call.broker().cluster(), request);
-    return new Response.Detached(
-        () -> {
-          var result = ServiceResult.of(() -> reply.await());
-          fullGroups.report(group, result);
-          Errors error = GroupErrors.of(result);
-          return GroupErrors.value(result)
-              .map(joined -> successResponse(version, budget, joined))
-              .orElseGet(
-                  () ->
-                      errorResponse(
-                          version,
-                          error,
-                          error == Errors.MEMBER_ID_REQUIRED ? newMemberId : memberId));
-        });
+    try {
+      GroupErrors.requireCoordinator(call.broker(), group);
+      ClassicRequest.Join request = toJoinRequest(call);
+      String newMemberId = request.newMemberId();
+      var pending =
+          call.services()
+              .groupMembership(call.permissions())
+              .join(call.broker().cluster(), request);
+      return new Response.Detached(
+          () -> await(pending, version, budget, group, memberId, newMemberId));
+    } catch (ServiceException e) {
+      return errorResponse(version, GroupErrors.of(e.code()), memberId);
+    }
+  }
+
+  private Response await(
+      PendingReply<JoinResult> pending,
+      short version,
+      RequestBudget budget,
+      String group,
+      String memberId,
+      String newMemberId)
+      throws InterruptedException {
+    try {
+      KafkaGroupReply<JoinResult> reply = pending.await();
+      fullGroups.report(group, reply);
+      if (reply instanceof KafkaGroupReply.Ready(JoinResult joined)) {
+        return successResponse(version, budget, joined);
+      }
+      Errors error = GroupErrors.ofReply(reply);
+      return errorResponse(
+          version, error, error == Errors.MEMBER_ID_REQUIRED ? newMemberId : memberId);
+    } catch (ServiceException e) {
+      return errorResponse(version, GroupErrors.of(e.code()), memberId);
+    }
   }
 
   private static ClassicRequest.Join toJoinRequest(Call<JoinGroupRequestData> call) {

@@ -3,10 +3,10 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,12 +29,7 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
     boolean isBatched = call.version() >= BATCHED_VERSION;
     List<MemberIdentity> members =
         isBatched ? body.members() : List.of(new MemberIdentity().setMemberId(body.memberId()));
-    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), body.groupId());
-    if (coordinatorError.isPresent()) {
-      return new Response.Ready(
-          new LeaveGroupResponse(
-              new LeaveGroupResponseData().setErrorCode(coordinatorError.get().code())));
-    }
+    GroupErrors.requireCoordinator(call.broker(), body.groupId());
     var request =
         new ClassicRequest.Leave(
             body.groupId(),
@@ -44,15 +39,11 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
                         new RequestingMember(
                             m.memberId(), Optional.ofNullable(m.groupInstanceId())))
                 .toList());
-    var result =
-        ServiceResult.of(
-            () ->
-                call.services()
-                    .groupMembership(call.permissions())
-                    .leave(call.broker().cluster(), request));
-    Errors error = GroupErrors.of(result);
+    var reply =
+        call.services().groupMembership(call.permissions()).leave(call.broker().cluster(), request);
+    Errors error = GroupErrors.ofReply(reply);
     List<Optional<KafkaGroupError>> results =
-        GroupErrors.value(result).map(LeaveResult::results).orElse(List.of());
+        reply instanceof KafkaGroupReply.Ready(LeaveResult left) ? left.results() : List.of();
     if (!isBatched) {
       Errors memberError = results.isEmpty() ? error : errorOf(results.getFirst());
       return new Response.Ready(

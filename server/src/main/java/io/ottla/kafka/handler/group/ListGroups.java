@@ -4,8 +4,6 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.service.queue.ServedQueue;
@@ -28,23 +26,13 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
   public Response handle(Call<ListGroupsRequestData> call) {
     List<ListedGroup> listings = new ArrayList<>();
     for (DataGroup dataGroup : call.broker().cluster().dataGroups()) {
-      if (!call.broker().isLeaderOf(dataGroup.number())) {
-        continue;
-      }
-      switch (ServiceResult.of(
-          () ->
-              call.services()
-                  .coordinatedGroups(call.permissions())
-                  .list(call.broker().cluster(), dataGroup.number()))) {
-        case ServiceResult.Rejected<List<CoordinatedGroup>>(ServiceError error) -> {
-          return new Response.Ready(
-              new ListGroupsResponse(
-                  new ListGroupsResponseData().setErrorCode(GroupErrors.of(error.code()).code())));
-        }
-        case ServiceResult.Ok<List<CoordinatedGroup>>(List<CoordinatedGroup> groups) -> {
-          call.budget().reserveElements(groups.size());
-          groups.stream().map(ListGroups::toListing).forEach(listings::add);
-        }
+      if (call.broker().isLeaderOf(dataGroup.number())) {
+        List<CoordinatedGroup> groups =
+            call.services()
+                .coordinatedGroups(call.permissions())
+                .list(call.broker().cluster(), dataGroup.number());
+        call.budget().reserveElements(groups.size());
+        groups.stream().map(ListGroups::toListing).forEach(listings::add);
       }
     }
     for (ServedQueue queue :

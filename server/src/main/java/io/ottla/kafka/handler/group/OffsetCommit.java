@@ -4,8 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
@@ -54,23 +53,19 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
     var member = new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId()));
     var request =
         new KafkaCommitRequest(body.groupId(), member, body.generationIdOrMemberEpoch(), commits);
-    return switch (ServiceResult.of(
-        () -> call.services().groupOffsets(call.permissions()).commit(names.cluster(), request))) {
-      case ServiceResult.Rejected<CommitOutcome>(ServiceError failure) ->
-          buildResponse(body, _ -> GroupErrors.of(failure.code()));
-      case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) -> {
-        Errors error = GroupErrors.ofReply(outcome.reply());
-        boolean useLegacyError =
-            error == Errors.GROUP_ID_NOT_FOUND && call.version() < GROUP_NOT_FOUND_VERSION;
-        Errors groupError = useLegacyError ? Errors.ILLEGAL_GENERATION : error;
-        yield buildResponse(
-            body,
-            i ->
-                groupError == Errors.NONE
-                    ? partitionError(outcome.errors().get(i), names.byId())
-                    : groupError);
-      }
-    };
+    CommitOutcome outcome;
+    try {
+      outcome = call.services().groupOffsets(call.permissions()).commit(names.cluster(), request);
+    } catch (ServiceException e) {
+      return buildResponse(body, _ -> GroupErrors.of(e.code()));
+    }
+    Errors error = GroupErrors.ofReply(outcome.reply());
+    if (error == Errors.NONE) {
+      return buildResponse(body, i -> partitionError(outcome.errors().get(i), names.byId()));
+    }
+    boolean useLegacyError =
+        error == Errors.GROUP_ID_NOT_FOUND && call.version() < GROUP_NOT_FOUND_VERSION;
+    return buildResponse(body, _ -> useLegacyError ? Errors.ILLEGAL_GENERATION : error);
   }
 
   /** Returns the Kafka error for one partition, or {@code NONE} if it succeeded. */

@@ -4,8 +4,8 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
+import io.ottla.state.group.classic.KafkaGroupReply;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -16,7 +16,6 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResp
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponsePartitionCollection;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopic;
 import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResponseTopicCollection;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.OffsetDeleteResponse;
 
 /**
@@ -27,36 +26,22 @@ final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
   @Override
   public Response handle(Call<OffsetDeleteRequestData> call) {
     OffsetDeleteRequestData request = call.body();
-    Optional<Errors> coordinatorError =
-        GroupErrors.checkCoordinator(call.broker(), request.groupId());
-    if (coordinatorError.isPresent()) {
-      return new Response.Ready(
-          new OffsetDeleteResponse(
-              new OffsetDeleteResponseData().setErrorCode(coordinatorError.get().code())));
-    }
+    GroupErrors.requireCoordinator(call.broker(), request.groupId());
     List<NamedTopicPartition> partitions = new ArrayList<>();
     for (var topic : request.topics()) {
-      topic
-          .partitions()
-          .forEach(
-              partition ->
-                  partitions.add(
-                      new NamedTopicPartition(topic.name(), partition.partitionIndex())));
+      for (var partition : topic.partitions()) {
+        partitions.add(new NamedTopicPartition(topic.name(), partition.partitionIndex()));
+      }
     }
-    var result =
-        ServiceResult.of(
-            () ->
-                call.services()
-                    .groupOffsets(call.permissions())
-                    .deleteOffsets(call.broker().cluster(), request.groupId(), partitions));
+    var reply =
+        call.services()
+            .groupOffsets(call.permissions())
+            .deleteOffsets(call.broker().cluster(), request.groupId(), partitions);
     return new Response.Ready(
         new OffsetDeleteResponse(
-            GroupErrors.value(result)
-                .map(errors -> buildResponse(request, errors.iterator()))
-                .orElseGet(
-                    () ->
-                        new OffsetDeleteResponseData()
-                            .setErrorCode(GroupErrors.of(result).code()))));
+            reply instanceof KafkaGroupReply.Ready(var errors)
+                ? buildResponse(request, errors.iterator())
+                : new OffsetDeleteResponseData().setErrorCode(GroupErrors.ofReply(reply).code())));
   }
 
   private static OffsetDeleteResponseData buildResponse(

@@ -4,8 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
-import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.model.CommittedOffset;
@@ -96,19 +95,17 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
     if (unstable.isEmpty()) {
       return response.setErrorCode(Errors.NOT_COORDINATOR.code());
     }
-    return switch (ServiceResult.of(() -> offsets.fetch(names.cluster(), group.groupId()))) {
-      case ServiceResult.Rejected<SortedMap<NamedTopicPartition, CommittedOffset>>(
-              ServiceError error) ->
-          response.setErrorCode(GroupErrors.of(error.code()).code());
-      case ServiceResult.Ok<SortedMap<NamedTopicPartition, CommittedOffset>>(var committed) ->
-          response.setTopics(
-              markUnstable(
-                  group.topics() == null
-                      ? allOffsets(committed, names, call.budget())
-                      : requestedOffsets(group.topics(), committed, names, isAuthorized),
-                  unstable.get(),
-                  names));
-    };
+    SortedMap<NamedTopicPartition, CommittedOffset> committed;
+    try {
+      committed = offsets.fetch(names.cluster(), group.groupId());
+    } catch (ServiceException e) {
+      return response.setErrorCode(GroupErrors.of(e.code()).code());
+    }
+    List<OffsetFetchResponseTopics> topics =
+        group.topics() == null
+            ? allOffsets(committed, names, call.budget())
+            : requestedOffsets(group.topics(), committed, names, isAuthorized);
+    return response.setTopics(markUnstable(topics, unstable.get(), names));
   }
 
   /**

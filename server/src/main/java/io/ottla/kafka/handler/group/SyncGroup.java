@@ -4,10 +4,10 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.RequestBudget;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.SyncGroupResponse;
 
 /**
@@ -33,22 +32,13 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
   @Override
   public Response handle(Call<SyncGroupRequestData> call) throws InterruptedException {
     SyncGroupRequestData body = call.body();
-    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), body.groupId());
-    if (coordinatorError.isPresent()) {
-      return new Response.Ready(
-          new SyncGroupResponse(
-              new SyncGroupResponseData().setErrorCode(coordinatorError.get().code())));
-    }
+    GroupErrors.requireCoordinator(call.broker(), body.groupId());
     Map<String, Assignment> assignments = new HashMap<>();
-    body.assignments()
-        .forEach(
-            entry ->
-                assignments.put(
-                    entry.memberId(),
-                    new Assignment(
-                        ByteBuffer.wrap(entry.assignment()),
-                        ConsumerProtocolCodec.decodePartitions(
-                            entry.assignment(), call.budget()))));
+    for (var entry : body.assignments()) {
+      var partitions = ConsumerProtocolCodec.decodePartitions(entry.assignment(), call.budget());
+      assignments.put(
+          entry.memberId(), new Assignment(ByteBuffer.wrap(entry.assignment()), partitions));
+    }
     var request =
         new ClassicRequest.Sync(
             body.groupId(),
@@ -57,20 +47,14 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
             Optional.ofNullable(body.protocolType()),
             Optional.ofNullable(body.protocolName()),
             assignments);
-    var result =
-        ServiceResult.of(
-            () ->
-                call.services()
-                    .groupMembership(call.permissions())
-                    .sync(call.broker().cluster(), request));
-    fullGroups.report(body.groupId(), result);
+    var reply =
+        call.services().groupMembership(call.permissions()).sync(call.broker().cluster(), request);
+    fullGroups.report(body.groupId(), reply);
     return new Response.Ready(
         new SyncGroupResponse(
-            GroupErrors.value(result)
-                .map(synced -> successResponse(synced, call.budget()))
-                .orElseGet(
-                    () ->
-                        new SyncGroupResponseData().setErrorCode(GroupErrors.of(result).code()))));
+            reply instanceof KafkaGroupReply.Ready(SyncResult synced)
+                ? successResponse(synced, call.budget())
+                : new SyncGroupResponseData().setErrorCode(GroupErrors.ofReply(reply).code())));
   }
 
   private static SyncGroupResponseData successResponse(SyncResult synced, RequestBudget budget) {

@@ -6,7 +6,7 @@ import io.ottla.kafka.handler.transaction.TransactionErrors;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
@@ -101,24 +101,21 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
             new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId())),
             body.generationIdOrMemberEpoch(),
             commits);
-    return switch (permitResult.then(
-        permit ->
-            ServiceResult.of(
-                () ->
-                    call.services()
-                        .groupOffsets(call.permissions())
-                        .commitInTransaction(
-                            cluster, request, producer, permit.transactionNumber())))) {
-      case ServiceResult.Rejected<CommitOutcome>(ServiceError error) ->
-          _ -> GroupErrors.of(error.code());
-      // Producers handle fewer group errors than consumers do.
-      case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) ->
-          i ->
-              switch (GroupErrors.ofReply(outcome.reply())) {
-                case NONE -> OffsetCommit.partitionError(outcome.errors().get(i), false);
-                case GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH -> Errors.ILLEGAL_GENERATION;
-                case Errors other -> other;
-              };
+    long transactionNumber = permitResult.orThrow().transactionNumber();
+    CommitOutcome outcome;
+    try {
+      outcome =
+          call.services()
+              .groupOffsets(call.permissions())
+              .commitInTransaction(cluster, request, producer, transactionNumber);
+    } catch (ServiceException e) {
+      return _ -> GroupErrors.of(e.code());
+    }
+    // Producers handle fewer group errors than consumers do.
+    return switch (GroupErrors.ofReply(outcome.reply())) {
+      case NONE -> i -> OffsetCommit.partitionError(outcome.errors().get(i), false);
+      case GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH -> _ -> Errors.ILLEGAL_GENERATION;
+      case Errors other -> _ -> other;
     };
   }
 }

@@ -6,7 +6,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.group.classic.KafkaGroupError;
 import io.ottla.state.group.classic.KafkaGroupReply;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,7 +25,7 @@ class FullGroupLogTest {
     var log = new FullGroupLog();
     try {
       for (KafkaGroupError error : KafkaGroupError.values()) {
-        log.report(error.name(), ServiceResult.ok(KafkaGroupReply.rejected(error)));
+        log.report(error.name(), KafkaGroupReply.rejected(error));
 
         assertThat(appender.list)
             .map(ILoggingEvent::getFormattedMessage)

@@ -9,7 +9,6 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.kafka.server.TestKafkaServers;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -89,12 +88,12 @@ final class GroupClusterFixture implements AutoCloseable {
       ByteBuffer value = ByteBuffer.wrap(Integer.toString(i).getBytes(StandardCharsets.UTF_8));
       events.add(new Event(partition, null, value, List.of(), Event.NO_TIMESTAMP));
     }
-    unwrap(
-        services
-            .produceEvents(Permissions.ALL)
-            .produce(
-                new ProduceRequest(
-                    Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty())));
+    services
+        .produceEvents(Permissions.ALL)
+        .produce(
+            new ProduceRequest(
+                Optional.empty(), topic, events, HangTimeout.DURATION, Optional.empty()))
+        .orThrow();
   }
 
   /**
@@ -112,14 +111,6 @@ final class GroupClusterFixture implements AutoCloseable {
       services.clusters().stopBroker("c1", broker, StopMode.CRASH);
       services.clusters().startBroker("c1", broker);
     }
-  }
-
-  static <T> T unwrap(ServiceResult<T> result) {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> failure ->
-          throw new AssertionError("request failed: " + failure);
-    };
   }
 
   @Override

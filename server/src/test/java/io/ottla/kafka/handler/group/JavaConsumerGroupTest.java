@@ -1,12 +1,11 @@
 package io.ottla.kafka.handler.group;
 
-import static io.ottla.kafka.handler.group.GroupClusterFixture.unwrap;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.ConsumerMembership;
 import io.ottla.service.consumer.ConsumerSettings;
@@ -374,7 +373,7 @@ class JavaConsumerGroupTest {
 
   @Test
   void httpAndKafkaConsumersUseSameCommitsButCannotMixInOneGroup() {
-    long httpConsumerId = unwrap(createHttpConsumer("both")).consumerId();
+    long httpConsumerId = createHttpConsumer("both").consumerId();
     var commit = new PartitionOffset(Optional.of("t"), 0, 18, Optional.empty());
     fixture
         .services
@@ -390,31 +389,27 @@ class JavaConsumerGroupTest {
     try (var consumer = consumer("both", Map.of())) {
       consumer.subscribe(List.of("t"));
       assertThat(read(consumer, PARTITIONS * EVENTS_PER_PARTITION - 18)).isNotEmpty();
-      assertThat(createHttpConsumer("both"))
-          .isInstanceOfSatisfying(
-              ServiceResult.Rejected.class,
-              failure -> assertThat(failure.error().code()).isEqualTo(ErrorCode.GROUP_PROTOCOL));
+      assertThat(errorOf(() -> createHttpConsumer("both")).code())
+          .isEqualTo(ErrorCode.GROUP_PROTOCOL);
     }
-    assertThat(unwrap(createHttpConsumer("both")).assignment()).hasSize(PARTITIONS);
+    assertThat(createHttpConsumer("both").assignment()).hasSize(PARTITIONS);
   }
 
-  private static ServiceResult<ConsumerMembership> createHttpConsumer(String group) {
+  private static ConsumerMembership createHttpConsumer(String group) {
     var settings =
         new ConsumerSettings(
             List.of("t"), new StartFrom.Earliest(), SESSION_TIMEOUT_MS, false, Optional.empty());
-    return ServiceResult.of(
-        () ->
-            fixture
-                .services
-                .consumers(Permissions.ALL)
-                .create(
-                    new Consumers.NewConsumer(
-                        Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN)));
+    return fixture
+        .services
+        .consumers(Permissions.ALL)
+        .create(
+            new Consumers.NewConsumer(
+                Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN));
   }
 
   @Test
   void adminClientDescribesResetsAndDeletesHttpConsumerGroup() throws Exception {
-    long id = unwrap(createHttpConsumer("tools")).consumerId();
+    long id = createHttpConsumer("tools").consumerId();
     var commit = new PartitionOffset(Optional.of("t"), 0, 18, Optional.of("note"));
     fixture
         .services
