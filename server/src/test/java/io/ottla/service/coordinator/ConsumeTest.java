@@ -13,7 +13,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
-import io.ottla.platform.result.ServiceResult;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
@@ -239,16 +239,16 @@ class ConsumeTest {
     fixture.publish(topic, 0, "a", "b");
     long consumerId = fixture.poll(Poll.subscribe(topic)).consumerId();
 
-    assertThat(error(commit(consumerId, offset(0, 1), offset(1, 7))).code())
+    assertThat(errorOf(() -> commit(consumerId, offset(0, 1), offset(1, 7))).code())
         .isEqualTo(ErrorCode.OFFSET_BEYOND_END);
-    assertThat(error(commit(consumerId, offset(0, 1), offset(2, 0))).code())
+    assertThat(errorOf(() -> commit(consumerId, offset(0, 1), offset(2, 0))).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
-    assertThat(error(commit(consumerId, offset(0, 1), offset(0, 2))).attributes())
+    assertThat(errorOf(() -> commit(consumerId, offset(0, 1), offset(0, 2))).attributes())
         .contains(new ErrorDetail.Index(1));
-    assertThat(error(commit(consumerId, offset(0, -1))).attributes())
+    assertThat(errorOf(() -> commit(consumerId, offset(0, -1))).attributes())
         .contains(new ErrorDetail.Field("offset"));
     assertThat(fixture.committedOffset(consumerId, 0)).isEqualTo(-1);
-    assertThat(value(commit(consumerId, offset(0, 1))).committed())
+    assertThat(commit(consumerId, offset(0, 1)).committed())
         .containsExactly(new CommitResult.Committed(topic, 0, 1));
   }
 
@@ -267,13 +267,8 @@ class ConsumeTest {
     fixture.nowMs.addAndGet(46_000);
     CommitResult result =
         await()
-            .until(
-                () ->
-                    ServiceResult.of(() -> fixture.commitService.commit(reset))
-                            instanceof ServiceResult.Ok<CommitResult>(CommitResult commitResult)
-                        ? commitResult
-                        : null,
-                commitResult -> commitResult != null);
+            .ignoreException(ServiceException.class)
+            .until(() -> fixture.commitService.commit(reset), _ -> true);
 
     assertThat(result.committed()).contains(new CommitResult.Committed(topic, 0, 0));
     assertThat(texts(fixture.poll(Poll.forConsumer(consumerId)))).containsExactly("a", "b");
@@ -298,7 +293,7 @@ class ConsumeTest {
   @Test
   void fetchByTopicIdFailsAfterTopicIsRecreated() {
     fixture.publish(topic, 0, "a");
-    FetchResult result = value(fetch(0, Optional.of(0L), Optional.empty(), Duration.ZERO));
+    FetchResult result = fetch(0, Optional.of(0L), Optional.empty(), Duration.ZERO);
     FetchRequest requestById =
         new FetchRequest(
             Optional.empty(),
@@ -383,28 +378,25 @@ class ConsumeTest {
   void fetchWithoutConsumerStartsAtOffsetOrTimestamp() {
     fixture.publish(topic, 0, "a", "b", "c");
 
-    FetchResult result = value(fetch(0, Optional.of(1L), Optional.empty(), Duration.ZERO));
+    FetchResult result = fetch(0, Optional.of(1L), Optional.empty(), Duration.ZERO);
     assertThat(result.records()).extracting(ConsumerFixture::text).containsExactly("b", "c");
     assertThat(result.nextOffset()).isEqualTo(3);
     assertThat(result.fromLeader()).isTrue();
-    assertThat(error(fetch(0, Optional.of(4L), Optional.empty(), Duration.ZERO)).code())
+    assertThat(errorOf(() -> fetch(0, Optional.of(4L), Optional.empty(), Duration.ZERO)).code())
         .isEqualTo(ErrorCode.OFFSET_BEYOND_END);
-    assertThat(value(fetch(0, Optional.of(3L), Optional.empty(), Duration.ZERO)).records())
-        .isEmpty();
+    assertThat(fetch(0, Optional.of(3L), Optional.empty(), Duration.ZERO).records()).isEmpty();
     var latest = Optional.<StartFrom>of(new StartFrom.Latest());
-    assertThat(value(fetch(0, Optional.empty(), latest, Duration.ZERO)).nextOffset()).isEqualTo(3);
+    assertThat(fetch(0, Optional.empty(), latest, Duration.ZERO).nextOffset()).isEqualTo(3);
     var earlyTimestamp = Optional.<StartFrom>of(new StartFrom.At(1));
-    assertThat(value(fetch(0, Optional.empty(), earlyTimestamp, Duration.ZERO)).records())
-        .hasSize(3);
-    assertThat(error(fetch(2, Optional.of(0L), Optional.empty(), Duration.ZERO)).code())
+    assertThat(fetch(0, Optional.empty(), earlyTimestamp, Duration.ZERO).records()).hasSize(3);
+    assertThat(errorOf(() -> fetch(2, Optional.of(0L), Optional.empty(), Duration.ZERO)).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
   }
 
   @Test
   void waitingFetchReturnsOnFirstEvent() throws Exception {
     var pendingRead =
-        ConsumerFixture.runAsync(
-            () -> value(fetch(1, Optional.of(0L), Optional.empty(), LONG_WAIT)));
+        ConsumerFixture.runAsync(() -> fetch(1, Optional.of(0L), Optional.empty(), LONG_WAIT));
 
     fixture.publish(topic, 1, "a");
 
@@ -452,24 +444,20 @@ class ConsumeTest {
         .isWaiting(memberId);
   }
 
-  private ServiceResult<FetchResult> fetch(
+  private FetchResult fetch(
       int partition, Optional<Long> offset, Optional<StartFrom> from, Duration maxWait) {
-    return ServiceResult.of(
-        () ->
-            fixture.fetchService.fetch(
-                TestFetchRequests.of(
-                    Optional.empty(),
-                    topic,
-                    partition,
-                    offset,
-                    from,
-                    ConsumerFixture.limits(500, maxWait))));
+    return fixture.fetchService.fetch(
+        TestFetchRequests.of(
+            Optional.empty(),
+            topic,
+            partition,
+            offset,
+            from,
+            ConsumerFixture.limits(500, maxWait)));
   }
 
-  private ServiceResult<CommitResult> commit(long consumerId, PartitionOffset... offsets) {
-    return ServiceResult.of(
-        () ->
-            fixture.commitService.commit(new CommitRequest.Offsets(consumerId, List.of(offsets))));
+  private CommitResult commit(long consumerId, PartitionOffset... offsets) {
+    return fixture.commitService.commit(new CommitRequest.Offsets(consumerId, List.of(offsets)));
   }
 
   private static PartitionOffset offset(int partition, long offset) {

@@ -10,9 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.consumer.ConsumerDescription;
 import io.ottla.service.consumer.ConsumerMembership;
@@ -178,7 +176,7 @@ class ConsumerLifecycleTest {
             () -> fixture.tryPoll(fixture.nextPoll(id).withLimits(10, LONG_WAIT)));
     await().until(() -> hasPendingPoll(id));
 
-    SeekResult result = value(seek(id, 0, 1));
+    SeekResult result = seek(id, 0, 1);
 
     assertThat(error(pendingPoll.get()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
     assertThat(result.positions()).containsExactly(new SeekResult.PartitionPosition(topic, 0, 1));
@@ -216,9 +214,9 @@ class ConsumerLifecycleTest {
     fixture.poll(Poll.forConsumer(owner));
     value(fixture.tryCommit(owner));
 
-    assertThat(error(seek(owner, 0, 2)).code()).isEqualTo(ErrorCode.OFFSET_BEYOND_END);
-    assertThat(error(seek(other, 0, 0)).code()).isEqualTo(ErrorCode.NOT_ASSIGNED);
-    assertThat(error(seek(owner, 2, 0)).code()).isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
+    assertThat(errorOf(() -> seek(owner, 0, 2)).code()).isEqualTo(ErrorCode.OFFSET_BEYOND_END);
+    assertThat(errorOf(() -> seek(other, 0, 0)).code()).isEqualTo(ErrorCode.NOT_ASSIGNED);
+    assertThat(errorOf(() -> seek(owner, 2, 0)).code()).isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
     assertThat(texts(fixture.poll(Poll.forConsumer(owner)))).isEmpty();
   }
 
@@ -268,12 +266,12 @@ class ConsumerLifecycleTest {
     long id = value(fixture.tryCreateConsumer(Optional.of(group), topic)).consumerId();
     fixture.poll(Poll.forConsumer(id));
     value(fixture.tryCommit(id));
-    assertThat(error(deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_ACTIVE);
+    assertThat(errorOf(() -> deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_ACTIVE);
 
     fixture.nowMs.addAndGet(46_000);
-    value(deleteGroup()); // Succeeds without waiting for the next coordinator tick.
+    deleteGroup(); // Succeeds without waiting for the next coordinator tick.
 
-    assertThat(error(deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
+    assertThat(errorOf(() -> deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
     assertThat(errorOf(() -> fixture.describeGroups.describe(Optional.empty(), group)).code())
         .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
     assertThat(cluster().view().consumer(id)).isEmpty();
@@ -307,14 +305,13 @@ class ConsumerLifecycleTest {
     return fixture.describeGroups.describe(Optional.empty(), group).summary().state();
   }
 
-  private ServiceResult<Done> deleteGroup() {
-    return ServiceResult.ofVoid(() -> fixture.deleteGroup.delete(Optional.empty(), group));
+  private void deleteGroup() {
+    fixture.deleteGroup.delete(Optional.empty(), group);
   }
 
-  private static ServiceResult<SeekResult> seek(long id, int partition, long offset) {
+  private static SeekResult seek(long id, int partition, long offset) {
     var target = new PartitionOffset(Optional.empty(), partition, offset, Optional.empty());
-    return ServiceResult.of(
-        () -> fixture.seekService.seek(new SeekRequest.Offsets(id, List.of(target))));
+    return fixture.seekService.seek(new SeekRequest.Offsets(id, List.of(target)));
   }
 
   private boolean hasPendingPoll(long id) {

@@ -2,6 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static io.ottla.platform.result.Rejections.errorOf;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -92,7 +93,7 @@ class RecoveredMetadataTest {
     try (ConsumerFixture fixture = open()) {
       kafkaProducerId = allocateProducerId(fixture);
       assertThat(append(fixture, kafkaProducerId, "old")).isEqualTo(new CommandResult.Appended(0));
-      httpProducerId = value(registerHttpProducer(fixture));
+      httpProducerId = registerHttpProducer(fixture);
       consumerId = fixture.poll(Poll.subscribe("t")).consumerId();
       value(fixture.tryCommit(consumerId));
       crashAndCorruptEntry(fixture, "allocate_producer_ids");
@@ -102,7 +103,7 @@ class RecoveredMetadataTest {
     try (ConsumerFixture fixture = open()) {
       assertThat(append(fixture, allocateProducerId(fixture), "new"))
           .isEqualTo(new CommandResult.Appended(1));
-      assertThat(value(registerHttpProducer(fixture))).isGreaterThan(httpProducerId);
+      assertThat(registerHttpProducer(fixture)).isGreaterThan(httpProducerId);
       PollResult result = fixture.poll(Poll.subscribe("t"));
       assertThat(result.consumerId()).isGreaterThan(consumerId);
       assertThat(texts(result)).containsExactly("old", "new");
@@ -296,7 +297,7 @@ class RecoveredMetadataTest {
       await().until(() -> attempts.get() > 0);
       assertThat(new Readiness(fixture.deployment.deployment()).reasonsNotReady())
           .anyMatch(reason -> reason.contains("recovered manually"));
-      assertThat(error(registerHttpProducer(fixture)).code().retriable()).isTrue();
+      assertThat(errorOf(() -> registerHttpProducer(fixture)).code().retriable()).isTrue();
       assertThat(error(fixture.tryPoll(Poll.subscribe("t"))).code().retriable()).isTrue();
     }
 
@@ -427,12 +428,10 @@ class RecoveredMetadataTest {
     return new AllocateProducerId(fixture.deployment.deployment()).allocate("c1");
   }
 
-  private static ServiceResult<Long> registerHttpProducer(ConsumerFixture fixture) {
-    return ServiceResult.of(
-            () ->
-                new RegisterProducer(fixture.deployment.deployment())
-                    .register(Optional.empty(), "p"))
-        .then(producer -> ServiceResult.ok(producer.id()));
+  private static long registerHttpProducer(ConsumerFixture fixture) {
+    return new RegisterProducer(fixture.deployment.deployment())
+        .register(Optional.empty(), "p")
+        .id();
   }
 
   /** Appends the first batch of a Kafka producer. */

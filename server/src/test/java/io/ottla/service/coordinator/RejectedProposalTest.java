@@ -150,8 +150,8 @@ class RejectedProposalTest {
 
       directory.injectFault(Fault.LOSE_LEADERSHIP);
 
-      assertThat(ServiceResult.ofVoid(() -> fixture.deleteService.delete(id)))
-          .isInstanceOf(ServiceResult.Ok.class);
+      fixture.deleteService.delete(id);
+
       assertThat(directory.clusters().getFirst().view().consumers()).isEmpty();
     }
   }

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Topics;
@@ -136,10 +137,10 @@ class StreamsTest {
 
     try (MemberPoll stream = MemberPoll.begin(consumer, runtime, reader, request, limits);
         MemberPoll newer = MemberPoll.begin(consumer, runtime, reader, request, limits)) {
-      ServiceResult<MemberPoll> next = ServiceResult.of(() -> stream.beginNext(request));
+      ServiceError error = errorOf(() -> stream.beginNext(request));
 
       assertThat(newer.status()).isEqualTo(PollStatus.CURRENT);
-      assertThat(error(next).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
+      assertThat(error.code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
     }
   }
 
@@ -392,8 +393,7 @@ class StreamsTest {
       fixture.publish(topic, 0, "c");
       assertThat(texts(value(pendingRead.join()))).containsExactly("c");
 
-      ServiceResult.ofVoid(
-          () -> new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic));
+      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic);
 
       assertThat(error(next(stream)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     }

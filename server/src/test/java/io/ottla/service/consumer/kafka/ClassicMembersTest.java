@@ -1,6 +1,5 @@
 package io.ottla.service.consumer.kafka;
 
-import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +10,7 @@ import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.Rejections;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
@@ -19,7 +19,6 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
 import io.ottla.service.consumer.GroupDescription;
-import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
 import io.ottla.service.consumer.poll.PollEvents;
@@ -114,7 +113,8 @@ class ClassicMembersTest {
     member.joinAndSync();
     member.commit(0, 0);
 
-    assertThat(error(createConsumer("g")).code()).isEqualTo(ErrorCode.GROUP_PROTOCOL);
+    assertThat(Rejections.errorOf(() -> createConsumer("g")).code())
+        .isEqualTo(ErrorCode.GROUP_PROTOCOL);
     assertThat(
             Rejections.errorOf(
                     () -> services.deleteGroup(Permissions.ALL).delete(Optional.empty(), "g"))
@@ -140,7 +140,7 @@ class ClassicMembersTest {
             });
 
     member.leave();
-    long consumer = value(createConsumer("g")).consumerId();
+    long consumer = createConsumer("g").consumerId();
     assertThat(errorOf(member.join())).isEqualTo(KafkaGroupError.INCONSISTENT_PROTOCOL);
     assertThat(services.groupOffsets(Permissions.ALL).fetch(cluster(), "g")).hasSize(1);
     services.consumers(Permissions.ALL).delete(consumer);
@@ -161,7 +161,7 @@ class ClassicMembersTest {
       assertThat(member.commit(i, 1_000_000)).isTrue();
     }
     member.leave();
-    long consumer = value(createConsumer("beyond")).consumerId();
+    long consumer = createConsumer("beyond").consumerId();
     poll(consumer, Duration.ZERO);
     List<Event> events =
         List.of(new Event(0, null, Member.bytes("1"), List.of(), Event.NO_TIMESTAMP));
@@ -243,17 +243,15 @@ class ClassicMembersTest {
                 .isGreaterThanOrEqualTo(offset));
   }
 
-  private ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(String group) {
+  private io.ottla.service.consumer.ConsumerMembership createConsumer(String group) {
     var settings =
         new ConsumerSettings(
             List.of(TOPIC), new StartFrom.Earliest(), LONG_SESSION_MS, false, Optional.empty());
-    return ServiceResult.of(
-        () ->
-            services
-                .consumers(Permissions.ALL)
-                .create(
-                    new Consumers.NewConsumer(
-                        Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN)));
+    return services
+        .consumers(Permissions.ALL)
+        .create(
+            new Consumers.NewConsumer(
+                Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN));
   }
 
   private ServingCluster cluster() {
@@ -287,33 +285,34 @@ class ClassicMembersTest {
     KafkaGroupReply<JoinResult> join() throws InterruptedException {
       joinCount++;
       return replyOf(
-          ServiceResult.of(
-              () ->
-                  services
-                      .groupMembership(Permissions.ALL)
-                      .join(
-                          cluster(),
-                          new Join(
-                              group,
-                              identity(),
-                              name + "-" + joinCount,
-                              false,
-                              new JoiningClient(
-                                  name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
-                              "consumer",
-                              List.of(new Protocol("range", bytes(name), List.of(TOPIC))),
-                              Long.MAX_VALUE))
-                      .await()));
+          () ->
+              services
+                  .groupMembership(Permissions.ALL)
+                  .join(
+                      cluster(),
+                      new Join(
+                          group,
+                          identity(),
+                          name + "-" + joinCount,
+                          false,
+                          new JoiningClient(name, "h", sessionTimeoutMs, sessionTimeoutMs - 1_000),
+                          "consumer",
+                          List.of(new Protocol("range", bytes(name), List.of(TOPIC))),
+                          Long.MAX_VALUE))
+                  .await());
     }
 
     /**
-     * Unwraps the reply. Maps a service error, such as a coordinator change, to a rebalance so that
-     * the member rejoins.
+     * Makes a request. Maps a rejection, such as a coordinator change, to a rebalance so that the
+     * member rejoins.
      */
-    private static <T> KafkaGroupReply<T> replyOf(ServiceResult<KafkaGroupReply<T>> result) {
-      return result instanceof ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply<T> reply)
-          ? reply
-          : KafkaGroupReply.rejected(KafkaGroupError.REBALANCING);
+    private static <T, E extends Exception> KafkaGroupReply<T> replyOf(
+        ServiceResult.Call<KafkaGroupReply<T>, E> request) throws E {
+      try {
+        return request.call();
+      } catch (ServiceException e) {
+        return KafkaGroupReply.rejected(KafkaGroupError.REBALANCING);
+      }
     }
 
     /** Joins the group and fetches the assignment. Returns false if the member must retry. */
@@ -343,19 +342,18 @@ class ClassicMembersTest {
                       assigned)));
       KafkaGroupReply<SyncResult> syncReply =
           replyOf(
-              ServiceResult.of(
-                  () ->
-                      services
-                          .groupMembership(Permissions.ALL)
-                          .sync(
-                              cluster(),
-                              new Sync(
-                                  group,
-                                  identity(),
-                                  joined.generation(),
-                                  Optional.empty(),
-                                  Optional.empty(),
-                                  assignments))));
+              () ->
+                  services
+                      .groupMembership(Permissions.ALL)
+                      .sync(
+                          cluster(),
+                          new Sync(
+                              group,
+                              identity(),
+                              joined.generation(),
+                              Optional.empty(),
+                              Optional.empty(),
+                              assignments)));
       if (!(syncReply instanceof Ready<SyncResult>(SyncResult syncResult))) {
         id = errorOf(syncReply) == KafkaGroupError.REBALANCING ? id : "";
         return false;
@@ -376,23 +374,16 @@ class ClassicMembersTest {
     boolean commit(int partition, long offset) {
       KafkaCommit commit =
           new KafkaCommit(new NamedTopicPartition(TOPIC, partition), offset, -1, "");
-      ServiceResult<CommitOutcome> result =
-          ServiceResult.of(
-              () ->
-                  services
-                      .groupOffsets(Permissions.ALL)
-                      .commit(
-                          cluster(),
-                          new KafkaCommitRequest(group, identity(), generation, List.of(commit))));
-      return result instanceof ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome)
-          && outcome.reply() instanceof Ready<?>;
+      var request = new KafkaCommitRequest(group, identity(), generation, List.of(commit));
+      return replyOf(
+              () -> services.groupOffsets(Permissions.ALL).commit(cluster(), request).reply())
+          instanceof Ready<?>;
     }
 
     private boolean sendHeartbeat() {
       Heartbeat heartbeat = new Heartbeat(group, identity(), generation);
       return replyOf(
-              ServiceResult.of(
-                  () -> services.groupMembership(Permissions.ALL).heartbeat(cluster(), heartbeat)))
+              () -> services.groupMembership(Permissions.ALL).heartbeat(cluster(), heartbeat))
           instanceof Ready<?>;
     }
 
@@ -434,7 +425,7 @@ class ClassicMembersTest {
             }
           }
           if (random.nextInt(40) == 0) {
-            ServiceResult.of(
+            replyOf(
                 () ->
                     services
                         .groupMembership(Permissions.ALL)
