@@ -5,7 +5,6 @@ import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.wire.PlaintextTransportLayer;
 import io.ottla.kafka.wire.TlsTransportLayer;
 import io.ottla.kafka.wire.TransportLayer;
-import io.ottla.platform.result.Done;
 import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -49,7 +48,7 @@ public final class KafkaListener implements AutoCloseable {
   private final ListenerBroker broker;
   private final KafkaServerContext context;
   private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
-  private final CompletableFuture<Done> acceptorExit = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> acceptorExit = new CompletableFuture<>();
   private volatile boolean closed;
   private volatile long shutdownNanos;
 
@@ -101,7 +100,7 @@ public final class KafkaListener implements AutoCloseable {
     try {
       acceptLoop();
     } finally {
-      acceptorExit.complete(Done.DONE);
+      acceptorExit.complete(true);
     }
   }
 
