@@ -7,7 +7,6 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
@@ -78,20 +77,18 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
       return _ -> Errors.GROUP_AUTHORIZATION_FAILED;
     }
     ProducerKey producer = new ProducerKey(body.producerId(), body.producerEpoch());
-    ServiceResult<WritePermit> permitResult =
-        ServiceResult.of(
-            () ->
-                call.services()
-                    .kafkaTransactions(call.permissions())
-                    .acquireWritePermit(
-                        cluster,
-                        body.transactionalId(),
-                        producer,
-                        GroupCoordinators.dataGroupOf(body.groupId(), cluster.coordinatorCount()),
-                        call.version() >= IMPLICIT_BEGIN_VERSION));
-    Errors writeError =
-        TransactionErrors.ofWrite(
-            permitResult, Errors.COORDINATOR_LOAD_IN_PROGRESS, call.version() >= ABORTABLE_VERSION);
+    int dataGroup = GroupCoordinators.dataGroupOf(body.groupId(), cluster.coordinatorCount());
+    boolean mayBegin = call.version() >= IMPLICIT_BEGIN_VERSION;
+    WritePermit permit;
+    try {
+      permit =
+          call.services()
+              .kafkaTransactions(call.permissions())
+              .acquireWritePermit(cluster, body.transactionalId(), producer, dataGroup, mayBegin);
+    } catch (ServiceException e) {
+      return _ -> TransactionErrors.of(e.error(), Errors.COORDINATOR_LOAD_IN_PROGRESS);
+    }
+    Errors writeError = TransactionErrors.of(permit, call.version() >= ABORTABLE_VERSION);
     if (writeError != Errors.NONE) {
       return _ -> writeError;
     }
@@ -101,13 +98,12 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
             new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId())),
             body.generationIdOrMemberEpoch(),
             commits);
-    long transactionNumber = permitResult.orThrow().transactionNumber();
     CommitOutcome outcome;
     try {
       outcome =
           call.services()
               .groupOffsets(call.permissions())
-              .commitInTransaction(cluster, request, producer, transactionNumber);
+              .commitInTransaction(cluster, request, producer, permit.transactionNumber());
     } catch (ServiceException e) {
       return _ -> GroupErrors.of(e.code());
     }

@@ -75,15 +75,20 @@ public final class TransactionErrors {
   public static Errors ofWrite(
       ServiceResult<WritePermit> result, Errors retriableError, boolean supportsAbortable) {
     return switch (result) {
-      case ServiceResult.Ok<WritePermit>(WritePermit permit) ->
-          permit.result() == TransactionResult.NOT_OPEN && supportsAbortable
-              ? Errors.TRANSACTION_ABORTABLE
-              : of(permit.result());
+      case ServiceResult.Ok<WritePermit>(WritePermit permit) -> of(permit, supportsAbortable);
       case ServiceResult.Rejected<WritePermit>(ServiceError error) -> of(error, retriableError);
     };
   }
 
-  private static Errors of(ServiceError error, Errors retriableError) {
+  /** Like {@link #ofWrite}, for the coordinator's answer. */
+  public static Errors of(WritePermit permit, boolean supportsAbortable) {
+    return permit.result() == TransactionResult.NOT_OPEN && supportsAbortable
+        ? Errors.TRANSACTION_ABORTABLE
+        : of(permit.result());
+  }
+
+  /** Like {@link #ofWrite}, for a rejection. */
+  public static Errors of(ServiceError error, Errors retriableError) {
     return error.code() == ErrorCode.FORBIDDEN
         ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
         : error.code().retriable() ? retriableError : ErrorCodes.of(error.code());
