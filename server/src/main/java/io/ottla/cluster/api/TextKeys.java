@@ -1,6 +1,6 @@
 package io.ottla.cluster.api;
 
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 
@@ -24,12 +24,11 @@ public final class TextKeys {
     if (!topic.config().schemaValidation().validatesKeys(view.schemas(), topic.name())) {
       return;
     }
-    throw ServiceError.invalid(
-            field,
-            "topic "
-                + topic.name()
-                + " encodes its keys with a schema, so a text key would not match:"
-                + " give the stored bytes in Base64, as a read with raw=true returns them")
-        .exception();
+    throw ServiceException.invalid(
+        field,
+        "topic "
+            + topic.name()
+            + " encodes its keys with a schema, so a text key would not match:"
+            + " give the stored bytes in Base64, as a read with raw=true returns them");
   }
 }

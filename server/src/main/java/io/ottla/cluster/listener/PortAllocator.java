@@ -65,12 +65,11 @@ public record PortAllocator(
     }
     int maxFirstPort = KafkaPorts.MAX_PORT - brokerCount + 1;
     if (firstPort < 0 || firstPort > maxFirstPort) {
-      throw ServiceError.invalid(
-              "kafka_port",
-              "kafka_port must be 1 to %d (brokers use consecutive ports), 0 for any"
-                      .formatted(maxFirstPort)
-                  + " free ports, or null for none")
-          .exception();
+      throw ServiceException.invalid(
+          "kafka_port",
+          "kafka_port must be 1 to %d (brokers use consecutive ports), 0 for any"
+                  .formatted(maxFirstPort)
+              + " free ports, or null for none");
     }
     Optional<String> other = findConflictingCluster(firstPort);
     if (other.isPresent()) {

@@ -8,7 +8,6 @@ import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.storage.bucket.Bucket;
@@ -143,14 +142,13 @@ public final class BackupCopier {
   private static void requireEarlierCopy(
       ClusterArchive target, RestorePoint newest, RestorePoint copied) {
     if (newest.kind() != RestorePoint.Kind.STANDALONE || newest.timeMs() > copied.timeMs()) {
-      throw ServiceError.invalid(
-              "to",
-              "%s has a %s backup of cluster %s: copy to another location"
-                  .formatted(
-                      target.store().location(),
-                      newest.kind() == RestorePoint.Kind.STANDALONE ? "later" : "continuous",
-                      target.name()))
-          .exception();
+      throw ServiceException.invalid(
+          "to",
+          "%s has a %s backup of cluster %s: copy to another location"
+              .formatted(
+                  target.store().location(),
+                  newest.kind() == RestorePoint.Kind.STANDALONE ? "later" : "continuous",
+                  target.name()));
     }
   }
 }

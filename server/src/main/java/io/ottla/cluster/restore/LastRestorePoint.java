@@ -78,12 +78,11 @@ public final class LastRestorePoint {
     long number = find(names.getFirst());
     for (String name : names.subList(1, names.size())) {
       if (find(name) != number) {
-        throw ServiceError.invalid(
-                "topics",
-                ("topics %s and %s have different last restore points: restore them separately,"
-                        + " or select one with \"at\"")
-                    .formatted(names.getFirst(), name))
-            .exception();
+        throw ServiceException.invalid(
+            "topics",
+            ("topics %s and %s have different last restore points: restore them separately,"
+                    + " or select one with \"at\"")
+                .formatted(names.getFirst(), name));
       }
     }
     return number;
@@ -112,15 +111,14 @@ public final class LastRestorePoint {
           .exception();
     }
     if (candidates.size() > 1) {
-      throw ServiceError.invalid(
-              "topics",
-              "several topics have had the name %s, so specify one, such as: %s"
-                  .formatted(
-                      name,
-                      candidates.stream()
-                          .map(Candidate::description)
-                          .collect(Collectors.joining(", "))))
-          .exception();
+      throw ServiceException.invalid(
+          "topics",
+          "several topics have had the name %s, so specify one, such as: %s"
+              .formatted(
+                  name,
+                  candidates.stream()
+                      .map(Candidate::description)
+                      .collect(Collectors.joining(", "))));
     }
     return candidates.getFirst().number();
   }

@@ -1,6 +1,6 @@
 package io.ottla.cluster.restore;
 
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -19,11 +19,10 @@ public final class RestoreTime {
    */
   public static void check(Optional<Instant> at, Instant now) {
     if (at.isPresent() && at.get().isAfter(now.plus(MAX_CLOCK_SKEW))) {
-      throw ServiceError.invalid(
-              "at",
-              "the time %s is in the future, as it is now %s: check its zone offset"
-                  .formatted(at.get(), now.truncatedTo(ChronoUnit.SECONDS)))
-          .exception();
+      throw ServiceException.invalid(
+          "at",
+          "the time %s is in the future, as it is now %s: check its zone offset"
+              .formatted(at.get(), now.truncatedTo(ChronoUnit.SECONDS)));
     }
   }
 }

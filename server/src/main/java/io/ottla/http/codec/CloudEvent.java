@@ -140,8 +140,7 @@ record CloudEvent(Map<String, String> attributes, @Nullable ByteBuffer data) {
 
   static ServiceException invalid(String name, String rule) {
     String displayName = ServiceError.abbreviate(name);
-    return ServiceError.invalid(
-            displayName, "The CloudEvent's \"" + displayName + "\" " + rule + ".")
-        .exception();
+    return ServiceException.invalid(
+        displayName, "The CloudEvent's \"" + displayName + "\" " + rule + ".");
   }
 }

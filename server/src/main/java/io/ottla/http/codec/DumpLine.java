@@ -2,7 +2,7 @@ package io.ottla.http.codec;
 
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.KnownFields;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
@@ -61,9 +61,8 @@ public final class DumpLine implements LineParser {
       case "topic", "offset", "uid", "decode_error" -> {}
       case "cursor", "skipped" -> isPositionLine = true;
       case "error" ->
-          throw ServiceError.invalid(
-                  "error", "The dump ended with an error at this point, so events are missing.")
-              .exception();
+          throw ServiceException.invalid(
+              "error", "The dump ended with an error at this point, so events are missing.");
       default -> {
         return false;
       }

@@ -199,13 +199,12 @@ final class EventParser {
         }
       }
       case "producer_id", "producer_uuid", "sequence" ->
-          throw ServiceError.invalid(
-                  name,
-                  "\""
-                      + name
-                      + "\" must be set on the request, not on an event: there is one sequence per"
-                      + " request.")
-              .exception();
+          throw ServiceException.invalid(
+              name,
+              "\""
+                  + name
+                  + "\" must be set on the request, not on an event: there is one sequence per"
+                  + " request.");
       default -> throw knownFields.unknownField("", name);
     }
   }
@@ -237,11 +236,10 @@ final class EventParser {
     markSeen(ID, name);
     ByteBuffer bytes = readText(name);
     if (bytes != null && (!bytes.hasRemaining() || bytes.remaining() > Event.MAX_ID_BYTES)) {
-      throw ServiceError.invalid(
-              name,
-              "\"id\" must be 1 to %d bytes long, not %d."
-                  .formatted(Event.MAX_ID_BYTES, bytes.remaining()))
-          .exception();
+      throw ServiceException.invalid(
+          name,
+          "\"id\" must be 1 to %d bytes long, not %d."
+              .formatted(Event.MAX_ID_BYTES, bytes.remaining()));
     }
     id = bytes == null ? null : parser.getString();
   }
@@ -250,7 +248,7 @@ final class EventParser {
   private @Nullable ByteBuffer readText(String name) {
     JsonToken token = parser.nextToken();
     if (token != JsonToken.VALUE_NULL && token != JsonToken.VALUE_STRING) {
-      throw ServiceError.invalid(name, "\"" + name + "\" must be a string.").exception();
+      throw ServiceException.invalid(name, "\"" + name + "\" must be a string.");
     }
     return token == JsonToken.VALUE_NULL ? null : ByteBuffer.wrap(utf8(name));
   }
@@ -287,9 +285,8 @@ final class EventParser {
   }
 
   private static ServiceException conflict(String name) {
-    return ServiceError.invalid(
-            name, "\"" + name + "\" cannot be combined with another encoding of the same field.")
-        .exception();
+    return ServiceException.invalid(
+        name, "\"" + name + "\" cannot be combined with another encoding of the same field.");
   }
 
   private @Nullable ByteBuffer readKey(String name) {
@@ -324,12 +321,12 @@ final class EventParser {
 
   private byte[] decodeBase64(JsonToken token, String name) {
     if (token != JsonToken.VALUE_STRING) {
-      throw ServiceError.invalid(name, "\"" + name + "\" must be a base64 string.").exception();
+      throw ServiceException.invalid(name, "\"" + name + "\" must be a base64 string.");
     }
     try {
       return Base64.getDecoder().decode(parser.getString());
     } catch (IllegalArgumentException e) {
-      throw ServiceError.invalid(name, "\"" + name + "\" is not valid base64.").exception();
+      throw ServiceException.invalid(name, "\"" + name + "\" is not valid base64.");
     }
   }
 
@@ -360,23 +357,19 @@ final class EventParser {
       return;
     }
     if (token != JsonToken.START_OBJECT) {
-      throw ServiceError.invalid(name, "\"headers\" must be an object with string values.")
-          .exception();
+      throw ServiceException.invalid(name, "\"headers\" must be an object with string values.");
     }
     List<Header> parsed = new ArrayList<>();
     Set<String> names = new HashSet<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String headerName = Json.originalName(parser, body, tokenStartBytes());
       if (!names.add(headerName)) {
-        throw ServiceError.invalid(
-                name, "Duplicate header name. Use \"header_list\" for repeated headers.")
-            .exception();
+        throw ServiceException.invalid(
+            name, "Duplicate header name. Use \"header_list\" for repeated headers.");
       }
       if (parser.nextToken() != JsonToken.VALUE_STRING) {
-        throw ServiceError.invalid(
-                name,
-                "Every header value must be a string. Use \"header_list\" for binary headers.")
-            .exception();
+        throw ServiceException.invalid(
+            name, "Every header value must be a string. Use \"header_list\" for binary headers.");
       }
       addHeader(parsed, new Header(validateHeaderName(headerName, name), utf8(name)), name);
     }
@@ -389,12 +382,12 @@ final class EventParser {
       return;
     }
     if (token != JsonToken.START_ARRAY) {
-      throw ServiceError.invalid(name, "\"header_list\" must be a list of objects.").exception();
+      throw ServiceException.invalid(name, "\"header_list\" must be a list of objects.");
     }
     List<Header> parsed = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (parser.currentToken() != JsonToken.START_OBJECT) {
-        throw ServiceError.invalid(name, "\"header_list\" must be a list of objects.").exception();
+        throw ServiceException.invalid(name, "\"header_list\" must be a list of objects.");
       }
       addHeader(parsed, readHeader(name), name);
     }
@@ -411,18 +404,16 @@ final class EventParser {
       switch (field) {
         case "name" -> {
           if (token != JsonToken.VALUE_STRING || headerName != null) {
-            throw ServiceError.invalid(
-                    name, "A header must have exactly one \"name\", which must be a string.")
-                .exception();
+            throw ServiceException.invalid(
+                name, "A header must have exactly one \"name\", which must be a string.");
           }
           headerName = validateHeaderName(parser.getString(), name);
         }
         case "value", "value_base64" -> {
           boolean isSet = token != JsonToken.VALUE_NULL;
           if (field.equals(contentField) || (isSet && content != null)) {
-            throw ServiceError.invalid(
-                    name, "A header must have exactly one \"value\" or \"value_base64\".")
-                .exception();
+            throw ServiceException.invalid(
+                name, "A header must have exactly one \"value\" or \"value_base64\".");
           }
           contentField = field;
           if (isSet) {
@@ -430,18 +421,16 @@ final class EventParser {
           }
         }
         default ->
-            throw ServiceError.invalid(
-                    name,
-                    "Unknown field \""
-                        + ServiceError.abbreviate(field)
-                        + "\" in a header of \"header_list\".")
-                .exception();
+            throw ServiceException.invalid(
+                name,
+                "Unknown field \""
+                    + ServiceError.abbreviate(field)
+                    + "\" in a header of \"header_list\".");
       }
     }
     if (headerName == null || contentField == null) {
-      throw ServiceError.invalid(
-              name, "A header needs a \"name\" and a \"value\" or \"value_base64\".")
-          .exception();
+      throw ServiceException.invalid(
+          name, "A header needs a \"name\" and a \"value\" or \"value_base64\".");
     }
     return new Header(headerName, content);
   }
@@ -451,24 +440,22 @@ final class EventParser {
       return decodeBase64(token, name);
     }
     if (token != JsonToken.VALUE_STRING) {
-      throw ServiceError.invalid(name, "A header's \"value\" must be a string.").exception();
+      throw ServiceException.invalid(name, "A header's \"value\" must be a string.");
     }
     return utf8(name);
   }
 
   private static String validateHeaderName(String headerName, String field) {
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(headerName)) {
-      throw ServiceError.invalid(field, "A header name contains an unpaired surrogate.")
-          .exception();
+      throw ServiceException.invalid(field, "A header name contains an unpaired surrogate.");
     }
     return headerName;
   }
 
   private void addHeader(List<Header> parsed, Header header, String name) {
     if (++totalHeaders > MAX_HEADERS_PER_BODY) {
-      throw ServiceError.invalid(
-              name, "A request body may contain at most " + MAX_HEADERS_PER_BODY + " headers.")
-          .exception();
+      throw ServiceException.invalid(
+          name, "A request body may contain at most " + MAX_HEADERS_PER_BODY + " headers.");
     }
     parsed.add(header);
   }
@@ -476,7 +463,7 @@ final class EventParser {
   /** Returns the current token as an integer from {@code min} to {@code max}, inclusive. */
   static long readInteger(JsonParser parser, String name, long min, long max) {
     if (parser.currentToken() != JsonToken.VALUE_NUMBER_INT) {
-      throw ServiceError.invalid(name, "\"" + name + "\" must be an integer.").exception();
+      throw ServiceException.invalid(name, "\"" + name + "\" must be an integer.");
     }
     if (parser.getStringLength() <= MAX_DIGITS) {
       long number = parser.getLongValue();
@@ -484,12 +471,11 @@ final class EventParser {
         return number;
       }
     }
-    throw ServiceError.invalid(
-            name,
-            max == Long.MAX_VALUE
-                ? "\"" + name + "\" is out of range."
-                : "\"" + name + "\" must be from " + min + " to " + max + ".")
-        .exception();
+    throw ServiceException.invalid(
+        name,
+        max == Long.MAX_VALUE
+            ? "\"" + name + "\" is out of range."
+            : "\"" + name + "\" must be from " + min + " to " + max + ".");
   }
 
   private int tokenStartBytes() {

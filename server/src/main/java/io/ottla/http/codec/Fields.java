@@ -9,7 +9,6 @@ import io.ottla.http.json.JsonTree;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.ByteBuffer;
@@ -333,9 +332,8 @@ public final class Fields {
   public static long parseTimeMs(String name, String text) {
     Optional<Instant> time = IsoTime.parse(text);
     if (time.isEmpty()) {
-      throw ServiceError.invalid(
-              name, "\"" + name + "\" must be a time with a zone, such as 2026-01-31T12:00:00Z.")
-          .exception();
+      throw ServiceException.invalid(
+          name, "\"" + name + "\" must be a time with a zone, such as 2026-01-31T12:00:00Z.");
     }
     return Math.max(0, time.get().toEpochMilli());
   }
@@ -465,7 +463,7 @@ public final class Fields {
 
   /** Returns the exception for a required field that is missing. */
   public ServiceException missing(String name) {
-    return ServiceError.invalid(path + name, "\"" + path + name + "\" is required.").exception();
+    return ServiceException.invalid(path + name, "\"" + path + name + "\" is required.");
   }
 
   /**
@@ -474,7 +472,7 @@ public final class Fields {
    * @param rule the message after the field name, such as {@code must be a string}
    */
   public ServiceException invalid(String name, String rule) {
-    return ServiceError.invalid(path + name, "\"" + path + name + "\" " + rule + ".").exception();
+    return ServiceException.invalid(path + name, "\"" + path + name + "\" " + rule + ".");
   }
 
   private static boolean isInteger(String text) {

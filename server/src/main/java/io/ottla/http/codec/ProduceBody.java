@@ -137,9 +137,8 @@ public final class ProduceBody {
 
   private static int checkTimeout(int timeoutMs) {
     if (timeoutMs < 1 || timeoutMs > MAX_TIMEOUT_MS) {
-      throw ServiceError.invalid(
-              "timeout_ms", "\"timeout_ms\" must be between 1 and " + MAX_TIMEOUT_MS + ".")
-          .exception();
+      throw ServiceException.invalid(
+          "timeout_ms", "\"timeout_ms\" must be between 1 and " + MAX_TIMEOUT_MS + ".");
     }
     return timeoutMs;
   }
@@ -150,22 +149,20 @@ public final class ProduceBody {
     String cluster = merge("cluster", fields.cluster, params.cluster());
     Duration timeout = timeout(fields);
     if (topic == null) {
-      throw ServiceError.invalid("topic", "\"topic\" is required.").exception();
+      throw ServiceException.invalid("topic", "\"topic\" is required.");
     }
     List<Event> events = fields.events;
     if (events != null) {
       if (fields.fieldBesideEvents != null) {
-        throw ServiceError.invalid(
-                fields.fieldBesideEvents,
-                "\""
-                    + fields.fieldBesideEvents
-                    + "\" is not allowed at the top level together with \"events\". Set it on each"
-                    + " event.")
-            .exception();
+        throw ServiceException.invalid(
+            fields.fieldBesideEvents,
+            "\""
+                + fields.fieldBesideEvents
+                + "\" is not allowed at the top level together with \"events\". Set it on each"
+                + " event.");
       }
       if (events.isEmpty()) {
-        throw ServiceError.invalid(EVENTS, "\"events\" must contain at least one event.")
-            .exception();
+        throw ServiceException.invalid(EVENTS, "\"events\" must contain at least one event.");
       }
     }
     ProducerParams bodyParams =
@@ -200,16 +197,15 @@ public final class ProduceBody {
 
   private static ResultFormat parseResultFormat(boolean isBatch, @Nullable String results) {
     if (!isBatch && results != null) {
-      throw ServiceError.invalid(RESULTS, "\"results\" requires a batch in \"events\".")
-          .exception();
+      throw ServiceException.invalid(RESULTS, "\"results\" requires a batch in \"events\".");
     }
     return switch (results) {
       case null -> isBatch ? ResultFormat.EVENTS : ResultFormat.SINGLE;
       case "events" -> ResultFormat.EVENTS;
       case "partitions" -> ResultFormat.PARTITIONS;
       default ->
-          throw ServiceError.invalid(RESULTS, "\"results\" must be \"events\" or \"partitions\".")
-              .exception();
+          throw ServiceException.invalid(
+              RESULTS, "\"results\" must be \"events\" or \"partitions\".");
     };
   }
 
@@ -222,9 +218,8 @@ public final class ProduceBody {
   }
 
   static ServiceException duplicateField(String name) {
-    return ServiceError.invalid(
-            name, "\"" + name + "\" is given both in the query and in the body.")
-        .exception();
+    return ServiceException.invalid(
+        name, "\"" + name + "\" is given both in the query and in the body.");
   }
 
   /**

@@ -87,10 +87,9 @@ final class ProduceParser {
   private void readDocument(JsonParser parser, EventParser topLevelEvent) {
     JsonToken firstToken = parser.nextToken();
     if (firstToken == null) {
-      throw ServiceError.invalid(
-              "topic",
-              "The body is empty. Send a JSON object, such as {\"topic\":\"orders\",\"value\":1}.")
-          .exception();
+      throw ServiceException.invalid(
+          "topic",
+          "The body is empty. Send a JSON object, such as {\"topic\":\"orders\",\"value\":1}.");
     }
     if (firstToken != JsonToken.START_OBJECT) {
       throw new ServiceException(ErrorCode.INVALID_REQUEST, "The body must be a JSON object.");
@@ -128,7 +127,7 @@ final class ProduceParser {
       return;
     }
     if (parser.currentToken() != JsonToken.START_ARRAY) {
-      throw ServiceError.invalid(EVENTS, "\"events\" must be a list of objects.").exception();
+      throw ServiceException.invalid(EVENTS, "\"events\" must be a list of objects.");
     }
     EventParser eventParser = new EventParser(EventParser.FIELDS, parser, body, fromBytes, toBytes);
     for (eventIndex = 0; parser.nextToken() != JsonToken.END_ARRAY; eventIndex++) {
@@ -141,7 +140,7 @@ final class ProduceParser {
             .exception();
       }
       if (parser.currentToken() != JsonToken.START_OBJECT) {
-        throw ServiceError.invalid(EVENTS, "Every event must be a JSON object.").exception();
+        throw ServiceException.invalid(EVENTS, "Every event must be a JSON object.");
       }
       eventParser.reset();
       while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
@@ -164,7 +163,7 @@ final class ProduceParser {
   private static @Nullable String readString(JsonParser parser, String name) {
     JsonToken token = parser.nextToken();
     if (token != JsonToken.VALUE_NULL && token != JsonToken.VALUE_STRING) {
-      throw ServiceError.invalid(name, "\"" + name + "\" must be a string.").exception();
+      throw ServiceException.invalid(name, "\"" + name + "\" must be a string.");
     }
     return token == JsonToken.VALUE_NULL ? null : parser.getString();
   }

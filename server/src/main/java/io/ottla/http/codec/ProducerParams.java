@@ -1,6 +1,5 @@
 package io.ottla.http.codec;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProducerSequence;
 import java.util.Optional;
@@ -57,10 +56,8 @@ public record ProducerParams(OptionalLong id, Optional<String> uuid, OptionalLon
 
   private static void requireAtMostOne(String name, boolean isInFirst, boolean isInSecond) {
     if (isInFirst && isInSecond) {
-      throw ServiceError.invalid(
-              name,
-              "\"" + name + "\" must be set in only one of the body, the query and the headers.")
-          .exception();
+      throw ServiceException.invalid(
+          name, "\"" + name + "\" must be set in only one of the body, the query and the headers.");
     }
   }
 
@@ -74,19 +71,16 @@ public record ProducerParams(OptionalLong id, Optional<String> uuid, OptionalLon
       return Optional.empty();
     }
     if (id.isEmpty() && uuid.isEmpty()) {
-      throw ServiceError.invalid(
-              "producer_id", "\"sequence\" requires \"producer_id\" or \"producer_uuid\".")
-          .exception();
+      throw ServiceException.invalid(
+          "producer_id", "\"sequence\" requires \"producer_id\" or \"producer_uuid\".");
     }
     if (id.isPresent() && uuid.isPresent()) {
-      throw ServiceError.invalid(
-              "producer_uuid", "\"producer_uuid\" cannot be combined with \"producer_id\".")
-          .exception();
+      throw ServiceException.invalid(
+          "producer_uuid", "\"producer_uuid\" cannot be combined with \"producer_id\".");
     }
     if (sequence.isEmpty()) {
       String producer = id.isPresent() ? "producer_id" : "producer_uuid";
-      throw ServiceError.invalid("sequence", "\"" + producer + "\" requires \"sequence\".")
-          .exception();
+      throw ServiceException.invalid("sequence", "\"" + producer + "\" requires \"sequence\".");
     }
     return Optional.of(
         uuid.isPresent()
@@ -96,9 +90,8 @@ public record ProducerParams(OptionalLong id, Optional<String> uuid, OptionalLon
 
   private static UUID parseUuid(String text) {
     if (!RANDOM_UUID.matcher(text).matches()) {
-      throw ServiceError.invalid(
-              "producer_uuid", "\"producer_uuid\" must be a random UUID (version 4), with hyphens.")
-          .exception();
+      throw ServiceException.invalid(
+          "producer_uuid", "\"producer_uuid\" must be a random UUID (version 4), with hyphens.");
     }
     return UUID.fromString(text);
   }

@@ -16,7 +16,7 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.Services;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
@@ -209,8 +209,8 @@ public final class ClusterRoutes {
             .pathNumber(1, 9)
             .orElseThrow(
                 () ->
-                    ServiceError.invalid("id", "The broker \"id\" must be a positive integer.")
-                        .exception());
+                    ServiceException.invalid(
+                        "id", "The broker \"id\" must be a positive integer."));
   }
 
   private record BrokerStateJson(int id, String state) {}

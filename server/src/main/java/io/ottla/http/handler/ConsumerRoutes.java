@@ -10,7 +10,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.ConsumerDescription;
@@ -161,8 +161,7 @@ public final class ConsumerRoutes {
     long consumerId = consumerId(request);
     Optional<StartFrom> to = fields.startFrom("to");
     if (to.isPresent() ? fields.hasNonEmpty("offsets") : !fields.has("offsets")) {
-      throw ServiceError.invalid("to", "Exactly one of \"to\" and \"offsets\" is required.")
-          .exception();
+      throw ServiceException.invalid("to", "Exactly one of \"to\" and \"offsets\" is required.");
     }
     SeekRequest seekRequest =
         to.isPresent()
@@ -176,7 +175,6 @@ public final class ConsumerRoutes {
         .pathNumber(0, 18)
         .orElseThrow(
             () ->
-                ServiceError.invalid("id", "The consumer \"id\" must be a positive integer.")
-                    .exception());
+                ServiceException.invalid("id", "The consumer \"id\" must be a positive integer."));
   }
 }

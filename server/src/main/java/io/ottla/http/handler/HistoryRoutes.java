@@ -6,7 +6,7 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.Services;
 import io.ottla.service.monitoring.DescribeHistory;
 import io.ottla.service.monitoring.DescribeHistory.GroupHistory;
@@ -75,8 +75,7 @@ public final class HistoryRoutes {
     Optional<String> topic = fields.text("topic");
     Optional<String> group = fields.text("group");
     if (topic.isPresent() && group.isPresent()) {
-      throw ServiceError.invalid("group", "\"group\" cannot be combined with \"topic\".")
-          .exception();
+      throw ServiceException.invalid("group", "\"group\" cannot be combined with \"topic\".");
     }
     if (group.isPresent()) {
       GroupHistory progress = historyService.groupProgress(cluster, group.get());

@@ -7,7 +7,7 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.Services;
 import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitRequest;
@@ -83,13 +83,12 @@ public final class OffsetRoutes {
   private static CommitRequest parseConsumerCommit(Fields fields, long consumerId) {
     for (String field : RESET_FIELDS) {
       if (fields.has(field)) {
-        throw ServiceError.invalid(
-                field,
-                "\""
-                    + field
-                    + "\" is for resetting a group and cannot be combined with \"consumer_id\" or"
-                    + " \"cursor\".")
-            .exception();
+        throw ServiceException.invalid(
+            field,
+            "\""
+                + field
+                + "\" is for resetting a group and cannot be combined with \"consumer_id\" or"
+                + " \"cursor\".");
       }
     }
     Optional<String> cursor = fields.text("cursor");
@@ -116,17 +115,15 @@ public final class OffsetRoutes {
   private static CommitRequest parseReset(Fields fields) {
     Optional<String> group = fields.text("group");
     if (group.isEmpty()) {
-      throw ServiceError.invalid(
-              "consumer_id",
-              "\"consumer_id\" or \"cursor\" is required, or \"group\" to reset a group.")
-          .exception();
+      throw ServiceException.invalid(
+          "consumer_id",
+          "\"consumer_id\" or \"cursor\" is required, or \"group\" to reset a group.");
     }
     Optional<StartFrom> to = fields.startFrom("to");
     List<PartitionOffset> offsets =
         fields.hasNonEmpty("offsets") ? parseOffsets(fields, OFFSET_FIELDS) : List.of();
     if (to.isPresent() == !offsets.isEmpty()) {
-      throw ServiceError.invalid("to", "Exactly one of \"to\" and \"offsets\" is required.")
-          .exception();
+      throw ServiceException.invalid("to", "Exactly one of \"to\" and \"offsets\" is required.");
     }
     return new CommitRequest.Reset(
         fields.text("cluster"), group.get(), fields.requiredText("topic"), to, offsets);
@@ -180,17 +177,15 @@ public final class OffsetRoutes {
     if (consumerId.isPresent()) {
       for (String field : GROUP_FIELDS) {
         if (fields.has(field)) {
-          throw ServiceError.invalid(
-                  field, "\"" + field + "\" cannot be combined with \"consumer_id\".")
-              .exception();
+          throw ServiceException.invalid(
+              field, "\"" + field + "\" cannot be combined with \"consumer_id\".");
         }
       }
       return new OffsetsRequest.OfConsumer(consumerId.getAsLong());
     }
     Optional<String> group = fields.text("group");
     if (group.isEmpty()) {
-      throw ServiceError.invalid("consumer_id", "\"consumer_id\" or \"group\" is required.")
-          .exception();
+      throw ServiceException.invalid("consumer_id", "\"consumer_id\" or \"group\" is required.");
     }
     return new OffsetsRequest.OfGroup(fields.text("cluster"), group.get(), fields.text("topic"));
   }

@@ -63,9 +63,8 @@ public final class KeyPointer {
   }
 
   private static ServiceException invalid(String field) {
-    return ServiceError.invalid(
-            field, "\"" + field + "\" must be a JSON pointer, such as /user/id.")
-        .exception();
+    return ServiceException.invalid(
+        field, "\"" + field + "\" must be a JSON pointer, such as /user/id.");
   }
 
   /**
@@ -81,12 +80,11 @@ public final class KeyPointer {
       if (keyOptional) {
         return null;
       }
-      throw ServiceError.invalid(
-              "key",
-              "No key found at "
-                  + ServiceError.abbreviate(text)
-                  + " in this value. Use key_missing=null to publish it without a key.")
-          .exception();
+      throw ServiceException.invalid(
+          "key",
+          "No key found at "
+              + ServiceError.abbreviate(text)
+              + " in this value. Use key_missing=null to publish it without a key.");
     }
     byte first = bytes[position];
     if (first == '"') {
@@ -104,13 +102,12 @@ public final class KeyPointer {
     if (keyOptional) {
       return null;
     }
-    throw ServiceError.invalid(
-            "key",
-            "The key at "
-                + ServiceError.abbreviate(text)
-                + " is neither a string nor a number. Use key_missing=null to publish the value"
-                + " without a key.")
-        .exception();
+    throw ServiceException.invalid(
+        "key",
+        "The key at "
+            + ServiceError.abbreviate(text)
+            + " is neither a string nor a number. Use key_missing=null to publish the value"
+            + " without a key.");
   }
 
   private static ByteBuffer unescape(byte[] bytes, int from, int to) {

@@ -74,7 +74,7 @@ public final class KnownFields {
 
   /** Returns an exception for a field that occurs more than once. */
   public static ServiceException duplicateField(String name) {
-    return ServiceError.invalid(name, "\"" + name + "\" is given twice.").exception();
+    return ServiceException.invalid(name, "\"" + name + "\" is given twice.");
   }
 
   /**
@@ -87,8 +87,7 @@ public final class KnownFields {
     String displayName = path + ServiceError.abbreviate(name);
     String fieldHint = fieldHints.get(name);
     if (fieldHint != null) {
-      return ServiceError.invalid(displayName, "\"" + displayName + "\" " + fieldHint + ".")
-          .exception();
+      return ServiceException.invalid(displayName, "\"" + displayName + "\" " + fieldHint + ".");
     }
     Set<String> sortedNames = new TreeSet<>(names);
     String suggestion =
@@ -100,9 +99,8 @@ public final class KnownFields {
         names.isEmpty()
             ? " This request takes no fields."
             : " Allowed fields: " + String.join(", ", sortedNames) + ".";
-    return ServiceError.invalid(
-            displayName,
-            "Unknown field \"" + displayName + "\"." + suggestion + allowedFields + generalHint)
-        .exception();
+    return ServiceException.invalid(
+        displayName,
+        "Unknown field \"" + displayName + "\"." + suggestion + allowedFields + generalHint);
   }
 }

@@ -1,6 +1,5 @@
 package io.ottla.http.json;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -83,8 +82,8 @@ public final class Utf8 {
                 && i + 1 < text.length()
                 && Character.isLowSurrogate(text.charAt(i + 1));
         if (!isPair) {
-          throw ServiceError.invalid(field, "\"" + field + "\" contains an unpaired surrogate.")
-              .exception();
+          throw ServiceException.invalid(
+              field, "\"" + field + "\" contains an unpaired surrogate.");
         }
         i++;
       }

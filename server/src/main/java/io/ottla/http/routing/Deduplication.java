@@ -2,7 +2,6 @@ package io.ottla.http.routing;
 
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import java.util.List;
 import java.util.Map;
@@ -70,7 +69,6 @@ public enum Deduplication {
     } else if (route.deduplication().contains(ID)) {
       advice = "Use the field \"id\".";
     }
-    return ServiceError.invalid(name, "\"" + name + "\" is not supported here. " + advice)
-        .exception();
+    return ServiceException.invalid(name, "\"" + name + "\" is not supported here. " + advice);
   }
 }

@@ -20,6 +20,11 @@ public final class ServiceException extends RuntimeException {
     this.error = error;
   }
 
+  /** Returns the rejection of an invalid value in the given request field. */
+  public static ServiceException invalid(String field, String detail) {
+    return ServiceError.invalid(field, detail).exception();
+  }
+
   public ServiceError error() {
     return error;
   }

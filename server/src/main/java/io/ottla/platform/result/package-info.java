@@ -1,6 +1,7 @@
 /**
- * Results of service calls: either a value or a {@link io.ottla.platform.result.ServiceError} with
- * an error code. Any package may use this one; it depends on no other.
+ * Rejections of requests: a {@link io.ottla.platform.result.ServiceException} carries a {@link
+ * io.ottla.platform.result.ServiceError} with an error code. Also pages of lists. Any package may
+ * use this one; it depends on no other.
  */
 @NullMarked
 package io.ottla.platform.result;

@@ -27,6 +27,12 @@ public final class AuditedOperation {
   private String resource;
   private String cluster = "";
 
+  /** An operation that returns nothing or throws {@link ServiceException}. */
+  @FunctionalInterface
+  public interface VoidCall<E extends Exception> {
+    void call() throws E;
+  }
+
   private AuditedOperation(OperationType type, String resource) {
     this.type = type;
     this.resource = resource;
@@ -95,7 +101,7 @@ public final class AuditedOperation {
   }
 
   /** Like {@link #call}, for an operation without a result. */
-  public <E extends Exception> void run(ServiceResult.VoidCall<E> operation) throws E {
+  public <E extends Exception> void run(VoidCall<E> operation) throws E {
     try {
       operation.call();
     } catch (ServiceException e) {
@@ -130,31 +136,6 @@ public final class AuditedOperation {
       fail(error.code());
     }
     return error.exception();
-  }
-
-  /**
-   * For code that still chains results. Logs the operation, and returns its result. If the request
-   * must be forwarded, nothing is logged, because the other node performs the operation.
-   */
-  public <T> ServiceResult<T> end(ServiceResult<T> result) {
-    switch (result) {
-      case ServiceResult.Ok<T> _ -> succeed();
-      case ServiceResult.Rejected<T>(ServiceError error) when error.requiresForwarding() ->
-          cancel();
-      case ServiceResult.Rejected<T>(ServiceError error) -> fail(error.code());
-    }
-    return result;
-  }
-
-  /**
-   * Like {@link #end}, for a check that precedes the service's own operation: if it has passed,
-   * nothing is logged.
-   */
-  public <T> ServiceResult<T> endIfRejected(ServiceResult<T> check) {
-    if (check instanceof ServiceResult.Ok) {
-      cancel();
-    }
-    return end(check);
   }
 
   /** Logs the operation as successful. */

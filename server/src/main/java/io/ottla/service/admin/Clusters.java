@@ -10,7 +10,6 @@ import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.audit.AuditedOperation;
@@ -75,12 +74,11 @@ public final class Clusters {
     int partitions = request.partitions().orElse(deployment.defaultPartitions());
     double retentionHours = request.retentionHours().orElse(ClusterCreator.RETENTION_HOURS);
     if (!Names.isClusterName(request.name())) {
-      throw ServiceError.invalid("name", "name must match " + Names.CLUSTER_REGEX).exception();
+      throw ServiceException.invalid("name", "name must match " + Names.CLUSTER_REGEX);
     }
     if (brokers < 1 || brokers > deployment.maxBrokers()) {
-      throw ServiceError.invalid(
-              "num_brokers", "num_brokers must be between 1 and " + deployment.maxBrokers())
-          .exception();
+      throw ServiceException.invalid(
+          "num_brokers", "num_brokers must be between 1 and " + deployment.maxBrokers());
     }
     TopicRules.validatePartitions(partitions, maxPartitions);
     TopicRules.validateRetention(retentionHours);

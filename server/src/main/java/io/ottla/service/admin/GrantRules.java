@@ -3,7 +3,6 @@ package io.ottla.service.admin;
 import static java.util.stream.Collectors.joining;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Grant;
@@ -61,6 +60,6 @@ public final class GrantRules {
   }
 
   private static ServiceException invalid(String detail) {
-    return ServiceError.invalid("grants", detail).exception();
+    return ServiceException.invalid("grants", detail);
   }
 }

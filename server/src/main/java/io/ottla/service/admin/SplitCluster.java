@@ -37,11 +37,9 @@ final class SplitCluster {
             .orElse(cluster.identity());
     int currentBrokers = identity.dataGroupCount();
     if (targetBrokers % currentBrokers != 0) {
-      throw ServiceError.invalid(
-              "num_brokers",
-              "each cell splits into equal parts: num_brokers must be a multiple of "
-                  + currentBrokers)
-          .exception();
+      throw ServiceException.invalid(
+          "num_brokers",
+          "each cell splits into equal parts: num_brokers must be a multiple of " + currentBrokers);
     }
     if (targetBrokers > currentBrokers && nodes.isEmpty()) {
       throw notEnoughNodes(

@@ -2,6 +2,7 @@ package io.ottla.service.admin;
 
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
@@ -16,10 +17,9 @@ final class TopicRules {
   /** Fails if the name is malformed or reserved for internal topics. */
   static void validateName(String name) {
     if (!Names.isTopicName(name)) {
-      throw ServiceError.invalid(
-              "name",
-              "a topic name must match " + Names.TOPIC_REGEX + " and must not be \".\" or \"..\"")
-          .exception();
+      throw ServiceException.invalid(
+          "name",
+          "a topic name must match " + Names.TOPIC_REGEX + " and must not be \".\" or \"..\"");
     }
     if (Names.isReserved(name)) {
       throw ServiceError.of(
@@ -36,16 +36,16 @@ final class TopicRules {
    */
   static void validatePartitions(int partitions, int maxPartitions) {
     if (partitions < 1 || partitions > maxPartitions) {
-      throw ServiceError.invalid("partitions", "partitions must be between 1 and " + maxPartitions)
-          .exception();
+      throw ServiceException.invalid(
+          "partitions", "partitions must be between 1 and " + maxPartitions);
     }
   }
 
   /** Fails if a cluster's default retention time is out of range. */
   static void validateRetention(double hours) {
     if (!TopicConfig.isValidRetention(hours)) {
-      throw ServiceError.invalid("retention_hours", "retention_hours " + TopicConfig.RETENTION_RULE)
-          .exception();
+      throw ServiceException.invalid(
+          "retention_hours", "retention_hours " + TopicConfig.RETENTION_RULE);
     }
   }
 
@@ -53,29 +53,26 @@ final class TopicRules {
   static void validateConfig(TopicConfig config) {
     Optional<String> rule = config.findViolation();
     if (rule.isPresent()) {
-      throw ServiceError.invalid(TopicSettings.FIELD, TopicSettings.FIELD + " " + rule.get())
-          .exception();
+      throw ServiceException.invalid(TopicSettings.FIELD, TopicSettings.FIELD + " " + rule.get());
     }
   }
 
   /** Fails if a topic asks for tiered storage on a server that cannot provide it. */
   static void validateTiering(TopicConfig config, boolean hasBucket) {
     if (!hasBucket && config.enablesRemoteStorage()) {
-      throw ServiceError.invalid(
-              TopicSettings.FIELD,
-              "remote.storage.enable must be false, because the server has no bucket")
-          .exception();
+      throw ServiceException.invalid(
+          TopicSettings.FIELD,
+          "remote.storage.enable must be false, because the server has no bucket");
     }
   }
 
   /** Fails if a topic declares more replicas than its cluster stores. */
   static void validateReplicas(TopicConfig config, int actualReplicas) {
     if (config.declaredReplicas() > actualReplicas) {
-      throw ServiceError.invalid(
-              "replication_factor",
-              "the replication factor must be at most %s, the number of replicas that this cluster stores"
-                  .formatted(actualReplicas))
-          .exception();
+      throw ServiceException.invalid(
+          "replication_factor",
+          "the replication factor must be at most %s, the number of replicas that this cluster stores"
+              .formatted(actualReplicas));
     }
   }
 

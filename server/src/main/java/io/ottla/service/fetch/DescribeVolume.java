@@ -6,6 +6,7 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.group.model.StartFrom;
@@ -79,10 +80,8 @@ public final class DescribeVolume {
       sinceMs = untilMs - DEFAULT_RANGE_MS; // all events are after the end time
     }
     if (sinceMs >= untilMs) {
-      throw ServiceError.invalid(
-              "since",
-              "\"since\" must be before \"until\": got %d and %d".formatted(sinceMs, untilMs))
-          .exception();
+      throw ServiceException.invalid(
+          "since", "\"since\" must be before \"until\": got %d and %d".formatted(sinceMs, untilMs));
     }
     return countEvents(topic, sources, new Buckets(sinceMs, untilMs, request.buckets()));
   }

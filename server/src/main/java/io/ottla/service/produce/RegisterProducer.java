@@ -2,7 +2,6 @@ package io.ottla.service.produce;
 
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
@@ -29,8 +28,7 @@ public final class RegisterProducer {
    */
   public Producer register(Optional<String> cluster, String name) {
     if (!Names.isLabel(name)) {
-      throw ServiceError.invalid("name", "name must have 1 to 249 printable characters")
-          .exception();
+      throw ServiceException.invalid("name", "name must have 1 to 249 printable characters");
     }
     var command = new MetadataCommand.RegisterProducer(name, resolver.authorization().owner());
     MetadataResult result = resolver.cluster(cluster).submit(command, TIMEOUT);

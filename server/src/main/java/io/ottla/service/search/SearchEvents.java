@@ -111,9 +111,8 @@ public final class SearchEvents {
   private static SearchCursor decodeCursor(String text, Topic topic, SearchRequest request) {
     SearchCursor cursor = SearchCursor.decode(text).orElse(null);
     if (cursor == null) {
-      throw ServiceError.invalid(
-              "cursor", "the cursor is invalid: use the cursor from a search response")
-          .exception();
+      throw ServiceException.invalid(
+          "cursor", "the cursor is invalid: use the cursor from a search response");
     }
     if (!cursor.topicId().equals(topic.id())) {
       throw ServiceError.of(
@@ -125,9 +124,8 @@ public final class SearchEvents {
     }
     if (cursor.filterHash() != request.filterHash()
         || !hasValidPartitionCount(cursor, topic, request)) {
-      throw ServiceError.invalid(
-              "cursor", "the cursor belongs to a search with different filters: start a new search")
-          .exception();
+      throw ServiceException.invalid(
+          "cursor", "the cursor belongs to a search with different filters: start a new search");
     }
     return cursor;
   }

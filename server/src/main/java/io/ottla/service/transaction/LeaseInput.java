@@ -2,7 +2,6 @@ package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Owner;
 import io.ottla.service.queue.Lease;
@@ -38,9 +37,8 @@ record LeaseInput(QueuePartition partition, ByteBuffer ackEntry, String fingerpr
             .findAny()
             .orElse(null);
     if (leases.stream().anyMatch(lease -> lease.partitionHash() != partitionHash)) {
-      throw ServiceError.invalid(
-              "accept", "accept must contain leases returned by a single take from this queue")
-          .exception();
+      throw ServiceException.invalid(
+          "accept", "accept must contain leases returned by a single take from this queue");
     }
     if (partition == null) {
       throw new ServiceException(

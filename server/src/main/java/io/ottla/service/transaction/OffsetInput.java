@@ -6,7 +6,6 @@ import static io.ottla.state.transaction.TransactionResult.STALE_CURSOR;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitOffsets.PlannedCommit;
@@ -102,11 +101,10 @@ record OffsetInput(PlannedCommit plan, String offsets) implements TransactionInp
     }
     DataGroupTransactions state = coordinator.state();
     if (usesAutoCommit(coordinator, plan.consumerRef())) {
-      throw ServiceError.invalid(
-              "consumer_id",
-              "this consumer auto-commits its offsets outside the transaction: create it with"
-                  + " auto_commit=false")
-          .exception();
+      throw ServiceException.invalid(
+          "consumer_id",
+          "this consumer auto-commits its offsets outside the transaction: create it with"
+              + " auto_commit=false");
     }
     // Apply enforces the limit, but a rejection there would fail the other requests of the batch.
     Optional<LimitExceeded> exceeded = state.checkOutbox(transaction.parts());

@@ -161,8 +161,8 @@ public final class PublishAndCommit {
     ServingCluster cluster = input.cluster();
     long startNanos = System.nanoTime();
     if (request.cluster().filter(name -> !name.equals(cluster.name())).isPresent()) {
-      throw ServiceError.invalid("cluster", "the consumer belongs to cluster " + cluster.name())
-          .exception();
+      throw ServiceException.invalid(
+          "cluster", "the consumer belongs to cluster " + cluster.name());
     }
     TransactionEvents events =
         produce.prepareTransaction(

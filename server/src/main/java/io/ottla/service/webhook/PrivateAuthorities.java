@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.ottla.platform.memory.CacheBudget;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
@@ -50,11 +50,10 @@ final class PrivateAuthorities {
     try {
       socketFactory(pem);
     } catch (IOException e) {
-      throw ServiceError.invalid(
-              "ca_certificate",
-              "ca_certificate must consist of PEM certificates, with at most %s characters"
-                  .formatted(MAX_PEM_CHARS))
-          .exception();
+      throw ServiceException.invalid(
+          "ca_certificate",
+          "ca_certificate must consist of PEM certificates, with at most %s characters"
+              .formatted(MAX_PEM_CHARS));
     }
   }
 

@@ -2,7 +2,6 @@ package io.ottla.service.webhook;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.record.Header;
 import java.util.Arrays;
@@ -81,7 +80,7 @@ final class RequestHeaders {
   }
 
   private static ServiceException invalid(String field, String rule) {
-    return ServiceError.invalid(field, field + " " + rule).exception();
+    return ServiceException.invalid(field, field + " " + rule);
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.ottla.service.webhook;
 
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Webhook;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -28,11 +28,10 @@ final class SigningSecrets {
   /** Checks that a secret is well-formed. The error does not quote it. */
   static void validate(String secret) {
     if (!isValid(secret)) {
-      throw ServiceError.invalid(
-              "secret",
-              "secret must be %s followed by %s to %s bytes in base64"
-                  .formatted(PREFIX, MIN_KEY_BYTES, MAX_KEY_BYTES))
-          .exception();
+      throw ServiceException.invalid(
+          "secret",
+          "secret must be %s followed by %s to %s bytes in base64"
+              .formatted(PREFIX, MIN_KEY_BYTES, MAX_KEY_BYTES));
     }
   }
 

@@ -1,6 +1,5 @@
 package io.ottla.cluster.directory.layout;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Names;
 import java.nio.file.Files;
@@ -96,7 +95,7 @@ public final class LogDirectories {
   }
 
   private static ServiceException invalid(String reason) {
-    return ServiceError.invalid("log_directory", "log_directory " + reason).exception();
+    return ServiceException.invalid("log_directory", "log_directory " + reason);
   }
 
   /** Returns whether two log directories are equal or one contains the other. */

@@ -121,9 +121,8 @@ final class EventsQuery {
     String queryId = fields.text(LAST_EVENT_ID).orElse("");
     if (format != ResponseFormat.SERVER_SENT_EVENTS) {
       if (!queryId.isEmpty()) {
-        throw ServiceError.invalid(
-                LAST_EVENT_ID, "\"lastEventId\" requires Accept: text/event-stream.")
-            .exception();
+        throw ServiceException.invalid(
+            LAST_EVENT_ID, "\"lastEventId\" requires Accept: text/event-stream.");
       }
       return new EventsQuery(fields, format, "", request, filter);
     }
@@ -146,11 +145,10 @@ final class EventsQuery {
           case SERVER_SENT_EVENTS -> false;
         };
     if (requested && !isSupported) {
-      throw ServiceError.invalid(
-              "cursors",
-              "\"cursors\" requires Accept: application/x-ndjson, or JSON with partition=all or a"
-                  + " key.")
-          .exception();
+      throw ServiceException.invalid(
+          "cursors",
+          "\"cursors\" requires Accept: application/x-ndjson, or JSON with partition=all or a"
+              + " key.");
     }
     return requested;
   }
@@ -262,11 +260,10 @@ final class EventsQuery {
   private void rejectWithoutConsumer(List<String> names) {
     for (String name : names) {
       if (fields.has(name)) {
-        throw ServiceError.invalid(
-                name,
-                "\"%s\" cannot be combined with \"%s\", which reads without a consumer."
-                    .formatted(name, hasKey() ? "key" : "partition"))
-            .exception();
+        throw ServiceException.invalid(
+            name,
+            "\"%s\" cannot be combined with \"%s\", which reads without a consumer."
+                .formatted(name, hasKey() ? "key" : "partition"));
       }
     }
   }
@@ -305,17 +302,15 @@ final class EventsQuery {
 
   FetchRequest fetchRequest() {
     if (!fields.has("partition")) {
-      throw ServiceError.invalid(
-              "partition", "\"offset\" requires \"partition\", because offsets are per partition.")
-          .exception();
+      throw ServiceException.invalid(
+          "partition", "\"offset\" requires \"partition\", because offsets are per partition.");
     }
     rejectWithoutConsumer(CONSUMER_FIELDS);
 
     OptionalLong offset = fields.longInteger("offset", 0, Long.MAX_VALUE);
     Optional<StartFrom> from = fields.startFrom("from");
     if (offset.isPresent() && from.isPresent()) {
-      throw ServiceError.invalid("from", "\"from\" cannot be combined with \"offset\".")
-          .exception();
+      throw ServiceException.invalid("from", "\"from\" cannot be combined with \"offset\".");
     }
 
     if (offset.isEmpty() && from.isEmpty()) {
@@ -367,11 +362,10 @@ final class EventsQuery {
 
   PollRequest pollRequest() {
     if (fields.has("topic_id")) {
-      throw ServiceError.invalid(
-              "topic_id",
-              "\"topic_id\" requires \"partition\". A consumer's cursor already identifies the"
-                  + " topic.")
-          .exception();
+      throw ServiceException.invalid(
+          "topic_id",
+          "\"topic_id\" requires \"partition\". A consumer's cursor already identifies the"
+              + " topic.");
     }
     if (fields.has("until")) {
       throw fields.invalid("until", "requires \"partition\"; it is not supported for consumers");
@@ -566,19 +560,16 @@ final class EventsQuery {
       return switch (this) {
         case JSON -> {
           if (follow) {
-            throw ServiceError.invalid(
-                    "follow",
-                    "\"follow\" requires Accept: application/x-ndjson or text/event-stream.")
-                .exception();
+            throw ServiceException.invalid(
+                "follow", "\"follow\" requires Accept: application/x-ndjson or text/event-stream.");
           }
           yield JSON;
         }
         case LINES, LINE_STREAM -> follow ? LINE_STREAM : LINES;
         case SERVER_SENT_EVENTS -> {
           if (fields.has("follow") && !follow) {
-            throw ServiceError.invalid(
-                    "follow", "\"follow\" cannot be false with text/event-stream.")
-                .exception();
+            throw ServiceException.invalid(
+                "follow", "\"follow\" cannot be false with text/event-stream.");
           }
           yield SERVER_SENT_EVENTS;
         }

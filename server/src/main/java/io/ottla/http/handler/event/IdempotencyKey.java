@@ -5,7 +5,6 @@ import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ProduceBody;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
@@ -94,6 +93,6 @@ public record IdempotencyKey(@Nullable String key) {
   }
 
   private static ServiceException invalid(String reason) {
-    return ServiceError.invalid(HEADER, "\"" + HEADER + "\" " + reason + ".").exception();
+    return ServiceException.invalid(HEADER, "\"" + HEADER + "\" " + reason + ".");
   }
 }

@@ -8,7 +8,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.head.RequestHeaders.RawHeader;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;
@@ -72,8 +72,7 @@ public final class PostEventBytes implements RequestHandler {
     Optional<String> text = fields.text(KEY);
     Optional<String> base64 = fields.text(KEY_BASE64);
     if (text.isPresent() && base64.isPresent()) {
-      throw ServiceError.invalid(KEY_BASE64, "\"key_base64\" cannot be combined with \"key\".")
-          .exception();
+      throw ServiceException.invalid(KEY_BASE64, "\"key_base64\" cannot be combined with \"key\".");
     }
     if (text.isPresent()) {
       return ByteBuffer.wrap(text.get().getBytes(StandardCharsets.UTF_8));
@@ -94,15 +93,13 @@ public final class PostEventBytes implements RequestHandler {
     for (RawHeader header : request.headers().withPrefix(HEADER_PREFIX)) {
       String name = header.name().substring(HEADER_PREFIX.length());
       if (name.isEmpty()) {
-        throw ServiceError.invalid(
-                header.name(), "\"Ottla-Header-\" must be followed by a header name.")
-            .exception();
+        throw ServiceException.invalid(
+            header.name(), "\"Ottla-Header-\" must be followed by a header name.");
       }
       if (!header.value().chars().allMatch(c -> c < 0x80)) {
-        throw ServiceError.invalid(
-                header.name(),
-                "\"" + header.name() + "\" must be ASCII; use a JSON body for other values.")
-            .exception();
+        throw ServiceException.invalid(
+            header.name(),
+            "\"" + header.name() + "\" must be ASCII; use a JSON body for other values.");
       }
       headers.add(new Header(name, header.value().getBytes(StandardCharsets.US_ASCII)));
     }

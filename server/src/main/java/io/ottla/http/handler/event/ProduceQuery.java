@@ -4,7 +4,6 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.ProducerParams;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProducerSequence;
 import java.time.Duration;
@@ -113,7 +112,7 @@ public record ProduceQuery(
     }
     for (String name : new String[] {PRODUCER_ID, SEQUENCE}) {
       if (headers.isRepeated(name)) {
-        throw ServiceError.invalid(name, "\"" + name + "\" is given twice.").exception();
+        throw ServiceException.invalid(name, "\"" + name + "\" is given twice.");
       }
     }
     Map<String, String> values = new LinkedHashMap<>();

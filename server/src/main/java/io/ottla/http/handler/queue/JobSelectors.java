@@ -3,7 +3,7 @@ package io.ottla.http.handler.queue;
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.KnownFields;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.queue.JobSelector;
 import io.ottla.service.queue.Jobs;
 import io.ottla.service.queue.QueuePartition;
@@ -47,11 +47,10 @@ final class JobSelectors {
     boolean hasCondition = CONDITIONS.stream().anyMatch(fields::has);
     List<String> names = NAMES.stream().filter(fields::has).toList();
     if (names.size() + (isAll ? 1 : 0) + (hasCondition ? 1 : 0) != 1) {
-      throw ServiceError.invalid(
-              hasCondition || names.isEmpty() ? "state" : names.getFirst(),
-              "Select jobs in exactly one way: by \"id\", by \"offset\", by \"events\", by any of"
-                  + " \"state\", \"key\", \"filter\" and \"error\", or with \"all\": true.")
-          .exception();
+      throw ServiceException.invalid(
+          hasCondition || names.isEmpty() ? "state" : names.getFirst(),
+          "Select jobs in exactly one way: by \"id\", by \"offset\", by \"events\", by any of"
+              + " \"state\", \"key\", \"filter\" and \"error\", or with \"all\": true.");
     }
     for (String name : List.of("topic", "partition")) {
       if (fields.has(name) && (isAll || fields.has("events"))) {

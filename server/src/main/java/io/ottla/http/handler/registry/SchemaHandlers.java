@@ -3,7 +3,7 @@ package io.ottla.http.handler.registry;
 import static io.ottla.http.handler.registry.RegistryJson.reply;
 
 import io.ottla.http.wire.response.Reply;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.schema.SchemaQueries;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaDefinition;
@@ -87,7 +87,7 @@ final class SchemaHandlers {
 
   private static void prepareResponse(RegistryRequest request, SchemaDefinition definition) {
     if (request.text("format").equals("resolved") && !definition.references().isEmpty()) {
-      throw ServiceError.invalid("format", "the format \"resolved\" is not supported").exception();
+      throw ServiceException.invalid("format", "the format \"resolved\" is not supported");
     }
     request.reserveResponse(definition);
   }

@@ -10,7 +10,7 @@ import io.ottla.http.handler.event.ProduceQuery;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;
-import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.produce.ProduceEvents.StreamRequest;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -49,11 +49,10 @@ record UploadQuery(
   /** Parses the parameters of a JSON array upload. */
   static UploadQuery ofItems(Request request) {
     if (!request.query().containsKey("topic")) {
-      throw ServiceError.invalid(
-              "topic",
-              "An array needs its topic in the query, as in /events?topic=orders. Or send an"
-                  + " object: {\"topic\":\"orders\",\"events\":[{\"value\":1}]}.")
-          .exception();
+      throw ServiceException.invalid(
+          "topic",
+          "An array needs its topic in the query, as in /events?topic=orders. Or send an"
+              + " object: {\"topic\":\"orders\",\"events\":[{\"value\":1}]}.");
     }
     return parse(request, ARRAY_FIELDS, ITEMS);
   }
@@ -98,14 +97,13 @@ record UploadQuery(
   private static void rejectFields(Fields fields, String modeField, String... names) {
     for (String field : names) {
       if (fields.has(field)) {
-        throw ServiceError.invalid(
-                field,
-                "\""
-                    + field
-                    + "\" requires "
-                    + modeField
-                    + "=value; otherwise each event has its own key and partition.")
-            .exception();
+        throw ServiceException.invalid(
+            field,
+            "\""
+                + field
+                + "\" requires "
+                + modeField
+                + "=value; otherwise each event has its own key and partition.");
       }
     }
   }

@@ -72,8 +72,7 @@ public final class PercentEncoding {
         }
         if (parameters.put(name, value) != null) {
           String displayName = ServiceError.abbreviate(name);
-          throw ServiceError.invalid(displayName, "\"" + displayName + "\" is given twice.")
-              .exception();
+          throw ServiceException.invalid(displayName, "\"" + displayName + "\" is given twice.");
         }
       }
     }

@@ -81,7 +81,7 @@ final class ShareGroupConfigs {
     try {
       var _ = applyChanges(DEFAULTS, resource);
     } catch (IllegalArgumentException | DateTimeParseException | ArithmeticException e) {
-      throw ServiceError.invalid("settings", ServiceError.abbreviate(e.getMessage())).exception();
+      throw ServiceException.invalid("settings", ServiceError.abbreviate(e.getMessage()));
     }
     Queues queues = call.services().queues(call.permissions(), Action.MANAGE_QUEUE);
     if (validateOnly) {

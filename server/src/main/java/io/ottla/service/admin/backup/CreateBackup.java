@@ -9,7 +9,6 @@ import io.ottla.cluster.restore.RestorePointSummary;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -93,10 +92,8 @@ public record CreateBackup(Deployment deployment, Backups backups) {
   private CompletedBackup writeTo(String name, BucketUrl to) {
     if (to instanceof BucketUrl.Directory(Path path)
         && deployment.restorer().isDeletedBeforeRestore(path)) {
-      throw ServiceError.invalid(
-              "to",
-              "the server may delete the files in " + path + "; use a directory on another disk")
-          .exception();
+      throw ServiceException.invalid(
+          "to", "the server may delete the files in " + path + "; use a directory on another disk");
     }
     Cluster cluster = deployment.resolveCluster(Optional.of(name));
     Optional<Bucket> bucket = backups.bucket();

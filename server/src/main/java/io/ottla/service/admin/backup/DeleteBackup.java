@@ -182,11 +182,10 @@ public record DeleteBackup(
               "the bucket has no backup named " + ServiceError.abbreviate(name));
       case 1 -> matches.getFirst();
       default ->
-          throw ServiceError.invalid(
-                  "name",
-                  "several backups have that name; specify one of "
-                      + String.join(", ", matches.stream().map(ClusterArchive::directory).toList()))
-              .exception();
+          throw ServiceException.invalid(
+              "name",
+              "several backups have that name; specify one of "
+                  + String.join(", ", matches.stream().map(ClusterArchive::directory).toList()));
     };
   }
 }

@@ -134,10 +134,9 @@ public final class RestoreBackup {
   public RestoreStatus restoreCluster(
       BackupSelector selector, ClusterRequest request, boolean isDryRun, RestoreProgress listener) {
     if (request.takesOver() && (request.isDrill() || selector.from().isPresent())) {
-      throw ServiceError.invalid(
-              "take_over",
-              "take_over cannot be combined with drill or from, which leave the backup unchanged")
-          .exception();
+      throw ServiceException.invalid(
+          "take_over",
+          "take_over cannot be combined with drill or from, which leave the backup unchanged");
     }
     if (!request.isRewind()) {
       return start(
@@ -158,19 +157,16 @@ public final class RestoreBackup {
 
   private Cluster findClusterToRewind(BackupSelector selector, ClusterRequest request) {
     if (selector.cluster().isEmpty()) {
-      throw ServiceError.invalid("cluster", "a rewind must name the cluster that it replaces")
-          .exception();
+      throw ServiceException.invalid("cluster", "a rewind must name the cluster that it replaces");
     }
     if (selector.at().isEmpty()) {
-      throw ServiceError.invalid(
-              "at", "a rewind must have the time to return to: set it with \"at\"")
-          .exception();
+      throw ServiceException.invalid(
+          "at", "a rewind must have the time to return to: set it with \"at\"");
     }
     Cluster cluster = deployment.resolveCluster(selector.cluster());
     if (request.isDrill() || cluster.identity().isDrill()) {
-      throw ServiceError.invalid(
-              "rewind", "a drill has no backup of its own, and cannot be rewound")
-          .exception();
+      throw ServiceException.invalid(
+          "rewind", "a drill has no backup of its own, and cannot be rewound");
     }
     try {
       QueueLosses.ofRewind(cluster).check(request.isForced());

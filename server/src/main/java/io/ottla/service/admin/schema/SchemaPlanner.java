@@ -5,7 +5,6 @@ import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaFormat;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
@@ -176,12 +175,11 @@ public final class SchemaPlanner {
 
   private static void checkName(String subject) {
     if (subject.startsWith(":.")) {
-      throw ServiceError.invalid("subject", "schema contexts are not supported").exception();
+      throw ServiceException.invalid("subject", "schema contexts are not supported");
     }
     if (!Names.isSubjectName(subject)) {
-      throw ServiceError.invalid(
-              "subject", "a subject must have 1 to 255 printable characters, and not be . or ..")
-          .exception();
+      throw ServiceException.invalid(
+          "subject", "a subject must have 1 to 255 printable characters, and not be . or ..");
     }
   }
 

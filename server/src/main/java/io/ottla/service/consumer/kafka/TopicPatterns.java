@@ -6,7 +6,6 @@ import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.memory.CacheBudget;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
@@ -117,6 +116,6 @@ public final class TopicPatterns {
   }
 
   private static ServiceException invalidPattern(String detail) {
-    return ServiceError.invalid(FIELD, detail).exception();
+    return ServiceException.invalid(FIELD, detail);
   }
 }

@@ -5,7 +5,6 @@ import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.CommitResult.Committed;
@@ -162,8 +161,7 @@ public final class CommitOffsets {
   private static Cursor decode(String text) {
     Optional<Cursor> cursor = Cursor.decode(text);
     if (cursor.isEmpty()) {
-      throw ServiceError.invalid("cursor", "invalid cursor: use one from an earlier response")
-          .exception();
+      throw ServiceException.invalid("cursor", "invalid cursor: use one from an earlier response");
     }
     return cursor.get();
   }
@@ -182,11 +180,10 @@ public final class CommitOffsets {
             "the cursor lacks " + name + ": it was not assigned, or the topic was recreated");
       }
       if (offset.offset() > end.nextOffset() || !offset.metadata().isEmpty()) {
-        throw ServiceError.invalid(
-                "offsets",
-                "with a cursor, the offset of %s must be at most %d, and have no metadata"
-                    .formatted(name, end.nextOffset()))
-            .exception();
+        throw ServiceException.invalid(
+            "offsets",
+            "with a cursor, the offset of %s must be at most %d, and have no metadata"
+                .formatted(name, end.nextOffset()));
       }
       positions.put(target.getKey(), end.withOffset(offset.offset()));
     }
@@ -249,9 +246,8 @@ public final class CommitOffsets {
     }
     List<String> subscribed = consumerRef.subscribedTopics(groups.get());
     if (subscribed.size() != 1) {
-      throw ServiceError.invalid(
-              "topic", "topic is required unless the consumer subscribes to exactly one topic")
-          .exception();
+      throw ServiceException.invalid(
+          "topic", "topic is required unless the consumer subscribes to exactly one topic");
     }
     return consumerRef.topic(subscribed.getFirst());
   }
@@ -271,9 +267,8 @@ public final class CommitOffsets {
         var target =
             new OffsetToCommit(topic.name(), offset.offset(), offset.metadata().orElse(""));
         if (targets.put(new TopicPartition(topic.id(), offset.partition()), target) != null) {
-          throw ServiceError.invalid(
-                  "partition", "partition " + offset.partition() + " is listed more than once")
-              .exception();
+          throw ServiceException.invalid(
+              "partition", "partition " + offset.partition() + " is listed more than once");
         }
       } catch (ServiceException e) {
         throw e.error().atIndex(i).exception();
@@ -284,15 +279,13 @@ public final class CommitOffsets {
 
   private static void validate(Topic topic, PartitionOffset offset) {
     if (offset.offset() < 0) {
-      throw ServiceError.invalid("offset", "offset must not be negative").exception();
+      throw ServiceException.invalid("offset", "offset must not be negative");
     }
     int metadataBytes =
         offset.metadata().map(m -> m.getBytes(StandardCharsets.UTF_8).length).orElse(0);
     if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
-      throw ServiceError.invalid(
-              "metadata",
-              "metadata must be at most " + PartitionOffset.MAX_METADATA_BYTES + " bytes")
-          .exception();
+      throw ServiceException.invalid(
+          "metadata", "metadata must be at most " + PartitionOffset.MAX_METADATA_BYTES + " bytes");
     }
     ConsumerLookup.validatePartition(topic, offset.partition());
   }

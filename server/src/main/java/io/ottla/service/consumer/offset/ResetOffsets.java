@@ -6,7 +6,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
@@ -48,8 +47,7 @@ final class ResetOffsets {
 
   private CommitResult reset(CommitRequest.Reset request, AuditedOperation audit) {
     if (!Names.isLabel(request.group())) {
-      throw ServiceError.invalid("group", "group must have 1 to 249 printable characters")
-          .exception();
+      throw ServiceException.invalid("group", "group must have 1 to 249 printable characters");
     }
     if (Group.isImplicit(request.group()) && !standaloneConsumerExists(request.group())) {
       throw new ServiceException(
@@ -100,10 +98,9 @@ final class ResetOffsets {
             request.offsets(),
             name -> {
               if (name.isPresent() && !name.get().equals(topicRef.topic().name())) {
-                throw ServiceError.invalid(
-                        "topic",
-                        "all offsets in a reset must be for the same topic: " + request.topic())
-                    .exception();
+                throw ServiceException.invalid(
+                    "topic",
+                    "all offsets in a reset must be for the same topic: " + request.topic());
               }
               return topicRef.topic();
             });

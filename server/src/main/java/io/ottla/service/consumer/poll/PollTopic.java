@@ -3,7 +3,6 @@ package io.ottla.service.consumer.poll;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.Filter;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollResult.Skipped;
@@ -201,10 +200,9 @@ public final class PollTopic {
   }
 
   private static ServiceException invalidCursor() {
-    return ServiceError.invalid(
-            "cursor",
-            "invalid cursor: use one from an earlier read with partition=all or a key, in the same"
-                + " order")
-        .exception();
+    return ServiceException.invalid(
+        "cursor",
+        "invalid cursor: use one from an earlier read with partition=all or a key, in the same"
+            + " order");
   }
 }

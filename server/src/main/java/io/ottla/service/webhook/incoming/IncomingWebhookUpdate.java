@@ -1,6 +1,5 @@
 package io.ottla.service.webhook.incoming;
 
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.IncomingWebhook.Encoding;
@@ -128,7 +127,7 @@ public record IncomingWebhookUpdate(
   }
 
   private static ServiceException invalid(String field, String rule) {
-    return ServiceError.invalid(field, "\"" + field + "\" " + rule).exception();
+    return ServiceException.invalid(field, "\"" + field + "\" " + rule);
   }
 
   /** Omits the secret. */

@@ -18,7 +18,6 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.PercentEncoding;
-import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.webhook.incoming.SignatureVerifier;
 import io.ottla.state.metadata.IncomingWebhook;
@@ -129,8 +128,8 @@ final class ProviderRequest {
       return decodePayload();
     }
     if (separators >= MAX_FORM_FIELDS) {
-      throw ServiceError.invalid("body", "A form may have at most " + MAX_FORM_FIELDS + " fields.")
-          .exception();
+      throw ServiceException.invalid(
+          "body", "A form may have at most " + MAX_FORM_FIELDS + " fields.");
     }
     if (!request.memory().request().tryReserve((long) FORM_COPIES * length)) {
       throw HttpErrors.OVERLOADED.notAppended().exception();
@@ -164,9 +163,8 @@ final class ProviderRequest {
   }
 
   private static ServiceException malformedForm() {
-    return ServiceError.invalid(
-            "body", "The form is not percent-encoded UTF-8, or repeats a field.")
-        .exception();
+    return ServiceException.invalid(
+        "body", "The form is not percent-encoded UTF-8, or repeats a field.");
   }
 
   /** Lets the body select the structured or batched mode, because Content-Type is not signed. */
@@ -216,9 +214,8 @@ final class ProviderRequest {
           Mapping.isPointer(source)
               ? "at " + source + " in a JSON body"
               : "in the header " + source;
-      throw ServiceError.invalid(
-              "id_from", "There is no id of 1 to " + Event.MAX_ID_BYTES + " bytes " + place + ".")
-          .exception();
+      throw ServiceException.invalid(
+          "id_from", "There is no id of 1 to " + Event.MAX_ID_BYTES + " bytes " + place + ".");
     }
     return mapped.withId(UTF_8.decode(id) + suffix);
   }
@@ -258,7 +255,7 @@ final class ProviderRequest {
   private Optional<byte[]> asciiHeader(String name) {
     Optional<String> value = header(name);
     if (value.isPresent() && value.get().chars().anyMatch(c -> c >= 0x80)) {
-      throw ServiceError.invalid(name, "The header " + name + " must be ASCII.").exception();
+      throw ServiceException.invalid(name, "The header " + name + " must be ASCII.");
     }
     return value.map(text -> text.getBytes(UTF_8));
   }
