@@ -1,11 +1,11 @@
 package io.ottla.server;
 
-import io.ottla.cluster.listener.AdvertisedAddress;
-import io.ottla.cluster.listener.ExtraListener;
-import io.ottla.cluster.listener.KafkaAddress;
-import io.ottla.cluster.membership.NodeConfig;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.membership.NodeConfig;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.listener.AdvertisedAddress;
+import io.ottla.cluster.serving.listener.ExtraListener;
+import io.ottla.cluster.serving.listener.KafkaAddress;
 import io.ottla.http.server.HttpServer;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;

@@ -1,8 +1,8 @@
 package io.ottla.server;
 
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.membership.NodeConfig;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.node.membership.NodeConfig;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.http.server.HttpServer;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;

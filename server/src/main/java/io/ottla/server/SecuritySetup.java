@@ -1,7 +1,7 @@
 package io.ottla.server;
 
-import io.ottla.cluster.membership.NodeConfig;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.node.membership.NodeConfig;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.wire.head.AllowedOrigins;

@@ -1,6 +1,6 @@
 package io.ottla.fuzz;
 
-import io.ottla.cluster.archive.BackupFuzzTargets;
+import io.ottla.cluster.backup.archive.BackupFuzzTargets;
 import io.ottla.content.filter.FilterFuzzTargets;
 import io.ottla.content.schema.SchemaFuzzTargets;
 import io.ottla.http.codec.JsonFuzzTargets;

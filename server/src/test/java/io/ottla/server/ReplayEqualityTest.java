@@ -3,11 +3,11 @@ package io.ottla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.GroupCut;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.restore.ReplayEquality;
 import io.ottla.cluster.directory.identity.FeatureLevel;
-import io.ottla.cluster.restore.ReplayEquality;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
 import io.ottla.storage.bucket.ObjectStore;

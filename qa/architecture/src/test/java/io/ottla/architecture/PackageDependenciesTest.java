@@ -105,7 +105,7 @@ class PackageDependenciesTest {
           allow("junit", "client"),
           allow(
               "cli",
-              "client platform.disk platform.result security storage.bucket cluster.restore",
+              "client platform.disk platform.result security storage.bucket cluster.backup.restore",
               "platform.quantity storage.record storage.segment"),
           allow("ratis"),
           allow("testkit"),
@@ -126,23 +126,7 @@ class PackageDependenciesTest {
                   "partition",
                   "datagroup"),
           "cluster",
-              List.of(
-                  "listener",
-                  "append",
-                  "dispatch",
-                  "api",
-                  "directory",
-                  "directory.layout",
-                  "archive",
-                  "restore",
-                  "backup",
-                  "placement",
-                  "reassignment",
-                  "membership",
-                  "forwarding",
-                  "index scan",
-                  "maintenance",
-                  "runtime"),
+              List.of("serving", "api", "directory", "backup", "node", "maintenance", "runtime"),
           "service",
               List.of(
                   "monitoring.history resource",
@@ -273,11 +257,7 @@ class PackageDependenciesTest {
     var importers =
         dependencies()
             .filter(edge -> isIn(edge.from(), "service") && isIn(edge.to(), "cluster"))
-            .filter(
-                edge ->
-                    !isInAny(
-                        edge.to(),
-                        names("cluster.api cluster.append cluster.dispatch cluster.listener")))
+            .filter(edge -> !isInAny(edge.to(), names("cluster.api cluster.serving")))
             .map(Dependency::from);
 
     assertThat(importers)
@@ -320,7 +300,8 @@ class PackageDependenciesTest {
   @CsvSource({
     "ch.qos.logback, server",
     "com.github.benmanes, platform.memory security state.datagroup state.producer state.transaction"
-        + " content cluster.api cluster.scan service storage.record storage.segment",
+        + " content cluster.api cluster.maintenance.scan service"
+        + " storage.record storage.segment",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",
     "com.google.re2j, content.schema service",

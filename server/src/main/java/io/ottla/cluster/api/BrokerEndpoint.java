@@ -1,6 +1,6 @@
 package io.ottla.cluster.api;
 
-import io.ottla.cluster.listener.ExtraListener;
+import io.ottla.cluster.serving.listener.ExtraListener;
 import java.util.List;
 import java.util.OptionalInt;
 

@@ -1,8 +1,8 @@
 package io.ottla.cluster.api;
 
-import io.ottla.cluster.append.Accumulator;
-import io.ottla.cluster.dispatch.JobDispatcher;
-import io.ottla.cluster.dispatch.WorkerLender;
+import io.ottla.cluster.serving.append.Accumulator;
+import io.ottla.cluster.serving.dispatch.JobDispatcher;
+import io.ottla.cluster.serving.dispatch.WorkerLender;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

@@ -1,6 +1,6 @@
 package io.ottla.cluster.api;
 
-import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.util.List;
 import java.util.Optional;

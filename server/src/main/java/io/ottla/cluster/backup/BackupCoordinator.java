@@ -2,10 +2,10 @@ package io.ottla.cluster.backup;
 
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupException.Failure;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.GroupCut;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.storage.bucket.BucketSettings;
 import java.io.IOException;

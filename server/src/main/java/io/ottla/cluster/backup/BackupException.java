@@ -3,7 +3,7 @@ package io.ottla.cluster.backup;
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.ottla.cluster.archive.DamagedArchiveException;
+import io.ottla.cluster.backup.archive.DamagedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.storage.bucket.BucketException;

@@ -1,9 +1,9 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.archive.UnsupportedArchiveException;
+import io.ottla.cluster.backup.archive.BackupLease;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.UnsupportedArchiveException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

@@ -2,16 +2,16 @@ package io.ottla.cluster.backup;
 
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
-import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.archive.SpaceReserve;
-import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.cluster.backup.BackupRequest.Continuity;
 import io.ottla.cluster.backup.BackupRequest.Destination;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
+import io.ottla.cluster.backup.archive.GroupCut;
+import io.ottla.cluster.backup.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.SpaceReserve;
+import io.ottla.cluster.backup.archive.WalObject;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

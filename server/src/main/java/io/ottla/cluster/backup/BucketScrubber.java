@@ -1,8 +1,8 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestoreChain;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.RestoreChain;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

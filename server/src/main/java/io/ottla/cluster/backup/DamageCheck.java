@@ -1,14 +1,14 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.DamagedArchiveException;
-import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestoreChain;
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupRequest.FindOffloaded;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObject;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObjects;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.DamagedArchiveException;
+import io.ottla.cluster.backup.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.RestoreChain;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.state.metadata.BackupDamage.DamagedObject;
 import io.ottla.state.metadata.BackupDamage.OffsetRange;

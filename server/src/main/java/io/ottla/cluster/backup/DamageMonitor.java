@@ -2,10 +2,10 @@ package io.ottla.cluster.backup;
 
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.DamagedArchiveException;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.cluster.backup.BackupRequest.ReportDamage;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.DamagedArchiveException;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.replication.api.LeaderJournal;
 import io.ottla.state.metadata.BackupDamage;

@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.ObjectKeys;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.WakeupSignal;
 import io.ottla.state.metadata.BackupDamage;

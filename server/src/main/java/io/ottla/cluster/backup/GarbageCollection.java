@@ -1,15 +1,15 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.ArchiveMemory;
-import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.DamagedArchiveException;
-import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestoreChain;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.archive.WalObject;
+import io.ottla.cluster.backup.archive.ArchiveMemory;
+import io.ottla.cluster.backup.archive.BackupLease;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.DamagedArchiveException;
+import io.ottla.cluster.backup.archive.GroupCut;
+import io.ottla.cluster.backup.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.RestoreChain;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.WalObject;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.storage.bucket.ObjectInfo;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.archive.SnapshotRef;
-import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupRequest.LeaderReport;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
 import io.ottla.cluster.backup.BackupRequest.UploadedSnapshot;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.GroupCut;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.SnapshotRef;
+import io.ottla.cluster.backup.archive.WalObject;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.ottla.cluster.backup;
 
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
-import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupRequest.QueryLocations;
+import io.ottla.cluster.backup.archive.BackupLease;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.state.metadata.BackupWriters.LeaseHolder;
 import java.io.IOException;
 import java.util.HashMap;

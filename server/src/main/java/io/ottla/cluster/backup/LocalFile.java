@@ -1,7 +1,7 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.Snapshot.StoredFile;
-import io.ottla.cluster.archive.Snapshot.StoredPartition;
+import io.ottla.cluster.backup.archive.Snapshot.StoredFile;
+import io.ottla.cluster.backup.archive.Snapshot.StoredPartition;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskFile;
 import io.ottla.replication.api.LeaderJournal.PinnedCheckpoint;

@@ -2,13 +2,13 @@ package io.ottla.cluster.backup;
 
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.archive.ObjectRef;
 import io.ottla.cluster.backup.BackupRequest.LostEvents;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObject;
 import io.ottla.cluster.backup.BackupRequest.OffloadedObjects;
 import io.ottla.cluster.backup.BackupRequest.RepairedObjects;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.EventRange;
+import io.ottla.cluster.backup.archive.ObjectRef;
 import io.ottla.state.datagroup.DataCommand.OfTransaction;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.BackupDamage;

@@ -1,6 +1,6 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.storage.bucket.Bucket;
 import java.io.IOException;
 import java.time.Duration;

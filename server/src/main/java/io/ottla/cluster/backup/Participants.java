@@ -1,9 +1,5 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.backup.BackupRequest.Announce;
 import io.ottla.cluster.backup.BackupRequest.GiveUp;
 import io.ottla.cluster.backup.BackupRequest.Inspect;
@@ -14,6 +10,10 @@ import io.ottla.cluster.backup.BackupRequest.Outcome;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.cluster.backup.BackupRequest.RepairOffloaded;
 import io.ottla.cluster.backup.BackupRequest.RepairedObjects;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.EventRange;
+import io.ottla.cluster.backup.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.SnapshotRef;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.bucket.NoSuchObjectException;
 import java.io.IOException;

@@ -1,14 +1,14 @@
 package io.ottla.cluster.backup;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.cluster.backup.BackupRequest.Destination;
 import io.ottla.cluster.backup.BackupRequest.EntryRange;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.cluster.backup.BackupRequest.UploadWal;
 import io.ottla.cluster.backup.BackupRequest.UploadedWal;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.WalObject;
 import io.ottla.platform.concurrent.ParallelIo;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -2,17 +2,17 @@ package io.ottla.cluster.backup;
 
 import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
-import io.ottla.cluster.archive.ArchiveMemory;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.DamagedArchiveException;
-import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.Snapshot;
-import io.ottla.cluster.archive.Snapshot.StoredFile;
-import io.ottla.cluster.archive.Snapshot.StoredPartition;
-import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.backup.BackupRequest.UploadSnapshot;
 import io.ottla.cluster.backup.BackupRequest.UploadedSnapshot;
+import io.ottla.cluster.backup.archive.ArchiveMemory;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.DamagedArchiveException;
+import io.ottla.cluster.backup.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.Snapshot;
+import io.ottla.cluster.backup.archive.Snapshot.StoredFile;
+import io.ottla.cluster.backup.archive.Snapshot.StoredPartition;
+import io.ottla.cluster.backup.archive.SnapshotRef;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.LeaderJournal;

@@ -2,13 +2,13 @@ package io.ottla.cluster.backup;
 
 import static java.util.Objects.requireNonNull;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.WalObject;
 import io.ottla.cluster.backup.BackupException.Failure;
 import io.ottla.cluster.backup.BackupRequest.EntryRange;
 import io.ottla.cluster.backup.BackupRequest.Position;
 import io.ottla.cluster.backup.BackupRequest.UploadedWal;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.WalObject;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.LeaderJournal;

@@ -7,6 +7,8 @@
  * entries and snapshots of the groups that it leads. Uploads and garbage collection run on virtual
  * threads of their own. Another one runs the {@code DamageMonitor}. No proposal and no apply waits
  * for the bucket.
+ *
+ * <p>{@code archive} defines the objects in the bucket, and {@code restore} replays them.
  */
 @NullMarked
 package io.ottla.cluster.backup;

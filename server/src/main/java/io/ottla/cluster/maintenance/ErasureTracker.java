@@ -2,8 +2,8 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.ErasureStatus;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.ErasureDeadline;
 import io.ottla.state.metadata.Erasure;

@@ -1,6 +1,6 @@
 package io.ottla.cluster.maintenance;
 
-import io.ottla.cluster.index.KeyIndexer;
+import io.ottla.cluster.maintenance.index.KeyIndexer;
 import java.time.Duration;
 
 /**

@@ -1,9 +1,10 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.directory.layout.LogDirectories;
-import io.ottla.cluster.listener.KafkaAddress;
-import io.ottla.cluster.listener.PortAllocator;
-import io.ottla.cluster.listener.PortAllocator.ClusterPorts;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.listener.KafkaAddress;
+import io.ottla.cluster.serving.listener.PortAllocator;
+import io.ottla.cluster.serving.listener.PortAllocator.ClusterPorts;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;

@@ -7,6 +7,7 @@ import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.UnsupportedFormatException;
 import io.ottla.cluster.runtime.ClusterProvisioner.ClusterStorage;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -1,5 +1,6 @@
 package io.ottla.cluster.runtime;
 
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.RestoreRecord;

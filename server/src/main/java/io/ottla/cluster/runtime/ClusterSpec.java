@@ -1,6 +1,6 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import java.util.OptionalInt;
 
 /**

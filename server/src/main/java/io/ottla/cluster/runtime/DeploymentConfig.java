@@ -2,8 +2,9 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.node.membership.Nodes;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.disk.Disk;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -2,9 +2,12 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.listener.PortAllocator;
-import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.node.membership.NodeAddress;
+import io.ottla.cluster.node.membership.Nodes;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.runtime.cluster.ClusterComponents;
+import io.ottla.cluster.runtime.cluster.ClusterMode;
+import io.ottla.cluster.serving.listener.PortAllocator;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;

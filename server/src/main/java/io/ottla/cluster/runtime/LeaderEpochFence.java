@@ -5,6 +5,8 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;

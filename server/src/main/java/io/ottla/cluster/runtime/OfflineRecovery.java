@@ -11,6 +11,7 @@ import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.layout.DeploymentLock;
+import io.ottla.cluster.runtime.cluster.ClusterClock;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;

@@ -2,7 +2,8 @@ package io.ottla.cluster.runtime;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries.NodeQuery;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.node.membership.Nodes;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

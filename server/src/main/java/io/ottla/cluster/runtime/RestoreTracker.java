@@ -1,6 +1,7 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.backup.restore.RestoreProgress;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.concurrent.Uninterruptibles;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

@@ -1,11 +1,12 @@
 package io.ottla.cluster.runtime;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.restore.OwnHistory;
-import io.ottla.cluster.restore.RepeatedErasures;
-import io.ottla.cluster.restore.SelectedBackup;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.restore.OwnHistory;
+import io.ottla.cluster.backup.restore.RepeatedErasures;
+import io.ottla.cluster.backup.restore.SelectedBackup;
 import io.ottla.cluster.runtime.ClusterRestorer.RestoreOptions;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.BackupWriters;

@@ -1,6 +1,7 @@
 package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;

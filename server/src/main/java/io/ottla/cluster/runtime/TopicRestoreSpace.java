@@ -2,8 +2,10 @@ package io.ottla.cluster.runtime;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.backup.restore.RestoreSpace;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.restore.RestoreSpace;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.ottla.http.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.Utf8;
 import io.ottla.http.wire.head.MediaType;
 import io.ottla.platform.result.ErrorCode;

@@ -1,6 +1,6 @@
 package io.ottla.http.codec;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.Ascii;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.JsonScanner;

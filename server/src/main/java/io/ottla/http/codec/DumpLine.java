@@ -1,6 +1,6 @@
 package io.ottla.http.codec;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.KnownFields;
 import io.ottla.platform.result.ServiceException;
 import java.util.Set;

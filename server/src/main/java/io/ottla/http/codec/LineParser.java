@@ -1,6 +1,6 @@
 package io.ottla.http.codec;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.Json;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;

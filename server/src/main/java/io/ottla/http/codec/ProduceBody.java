@@ -1,6 +1,6 @@
 package io.ottla.http.codec;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.memory.MemoryReservation;

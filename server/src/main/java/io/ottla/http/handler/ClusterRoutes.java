@@ -5,8 +5,8 @@ import static io.ottla.security.authorization.Action.OPERATE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
-import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.runtime.OfflineCluster;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.SummaryView;

@@ -8,7 +8,7 @@ import static io.ottla.security.authorization.Action.PRODUCE;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.Paging;
 import io.ottla.http.codec.ProduceBody;

@@ -1,8 +1,8 @@
 package io.ottla.http.proxy;
 
 import io.ottla.cluster.api.LeaderCallException;
-import io.ottla.cluster.membership.ControllerQuorum;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.node.membership.ControllerQuorum;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.connection.MonitoredClient;

@@ -1,6 +1,6 @@
 package io.ottla.http.proxy;
 
-import io.ottla.cluster.membership.PeerTransport;
+import io.ottla.cluster.node.membership.PeerTransport;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.ForwardedResponse;

@@ -1,6 +1,6 @@
 package io.ottla.http.server;
 
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AuthenticationFilter;

@@ -2,7 +2,7 @@ package io.ottla.kafka.request;
 
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.listener.ExtraListener;
+import io.ottla.cluster.serving.listener.ExtraListener;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.ottla.kafka.server;
 
-import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.wire.PlaintextTransportLayer;
 import io.ottla.kafka.wire.TlsTransportLayer;

@@ -1,6 +1,6 @@
 package io.ottla.server.config;
 
-import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.storage.bucket.BucketUrl;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

@@ -1,11 +1,11 @@
 package io.ottla.server.config;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.listener.AdvertisedAddress;
-import io.ottla.cluster.listener.ExtraListener;
-import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.membership.Membership;
-import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.cluster.node.membership.Membership;
+import io.ottla.cluster.node.membership.NodeConfig;
+import io.ottla.cluster.serving.listener.AdvertisedAddress;
+import io.ottla.cluster.serving.listener.ExtraListener;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Grant;

@@ -3,8 +3,8 @@ package io.ottla.server.config;
 import static io.ottla.platform.stability.Stability.EXPERIMENTAL;
 import static io.ottla.platform.stability.Stability.STABLE;
 
-import io.ottla.cluster.listener.AdvertisedAddress;
-import io.ottla.cluster.listener.ExtraListener;
+import io.ottla.cluster.serving.listener.AdvertisedAddress;
+import io.ottla.cluster.serving.listener.ExtraListener;
 import io.ottla.platform.http.ForwardProxy;
 import io.ottla.platform.stability.Stability;
 import io.ottla.security.authentication.RateLimits;

@@ -1,7 +1,7 @@
 package io.ottla.server.config;
 
-import io.ottla.cluster.listener.AdvertisedAddress;
-import io.ottla.cluster.listener.ExtraListener;
+import io.ottla.cluster.serving.listener.AdvertisedAddress;
+import io.ottla.cluster.serving.listener.ExtraListener;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.http.ForwardProxy;
 import io.ottla.platform.quantity.Units;

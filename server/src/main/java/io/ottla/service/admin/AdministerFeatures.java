@@ -1,6 +1,6 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;

@@ -1,8 +1,8 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
-import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
+import io.ottla.cluster.runtime.broker.BrokerState;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;

@@ -2,13 +2,13 @@ package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.NodeAddress;
-import io.ottla.cluster.runtime.Broker;
-import io.ottla.cluster.runtime.BrokerFailure;
-import io.ottla.cluster.runtime.BrokerState;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.membership.NodeAddress;
 import io.ottla.cluster.runtime.QuarantineListing;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerFailure;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.Precedence;

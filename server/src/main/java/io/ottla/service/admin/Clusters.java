@@ -1,14 +1,14 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.directory.layout.LogDirectories;
-import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.membership.BrokerControl.BrokerAction;
-import io.ottla.cluster.runtime.Broker;
-import io.ottla.cluster.runtime.BrokerState;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;

@@ -1,7 +1,7 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.security.audit.AuditedOperation;
 import io.ottla.security.audit.OperationType;
 import io.ottla.security.authorization.Owner;

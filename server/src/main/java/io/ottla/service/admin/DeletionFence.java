@@ -3,7 +3,7 @@ package io.ottla.service.admin;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.EndOffsets;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;

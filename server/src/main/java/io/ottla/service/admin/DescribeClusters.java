@@ -1,10 +1,10 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.cluster.runtime.QuarantineListing;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import java.util.List;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.membership.PlacementReport.Waiting;
+import io.ottla.cluster.node.membership.PlacementReport.Waiting;
 import java.util.List;
 import java.util.Optional;
 

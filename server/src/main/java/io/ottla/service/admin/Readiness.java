@@ -1,15 +1,15 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.api.SafeMode;
-import io.ottla.cluster.membership.ControllerQuorum;
-import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
-import io.ottla.cluster.membership.Membership;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.runtime.Broker;
-import io.ottla.cluster.runtime.BrokerState;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.membership.ControllerQuorum;
+import io.ottla.cluster.node.membership.DeploymentView.ClusterEntry;
+import io.ottla.cluster.node.membership.Membership;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,10 +1,10 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.membership.CommandRejectedException;
-import io.ottla.cluster.membership.Membership;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.placement.LostCell;
-import io.ottla.cluster.placement.TopologyCommand.RecoverCell;
+import io.ottla.cluster.node.membership.CommandRejectedException;
+import io.ottla.cluster.node.membership.Membership;
+import io.ottla.cluster.node.membership.Nodes;
+import io.ottla.cluster.node.placement.LostCell;
+import io.ottla.cluster.node.placement.TopologyCommand.RecoverCell;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.LostCells;
 import io.ottla.platform.result.ErrorCode;

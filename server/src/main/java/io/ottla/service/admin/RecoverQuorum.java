@@ -1,9 +1,9 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.membership.CommandRejectedException;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.membership.QuorumRecovery;
-import io.ottla.cluster.membership.RecoveryPlan;
+import io.ottla.cluster.node.membership.CommandRejectedException;
+import io.ottla.cluster.node.membership.Nodes;
+import io.ottla.cluster.node.membership.QuorumRecovery;
+import io.ottla.cluster.node.membership.RecoveryPlan;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;

@@ -1,11 +1,11 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.membership.CommandRejectedException;
-import io.ottla.cluster.membership.DeploymentView;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.membership.CommandRejectedException;
+import io.ottla.cluster.node.membership.DeploymentView;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.SplitMemoryCheck;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

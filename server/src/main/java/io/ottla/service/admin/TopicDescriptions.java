@@ -2,10 +2,10 @@ package io.ottla.service.admin;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.ReplicaLogInfoSource.ReplicaLogInfo;
-import io.ottla.cluster.runtime.Broker;
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.ClusterDataGroup;
+import io.ottla.cluster.node.membership.ReplicaLogInfoSource.ReplicaLogInfo;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.admin.TopicDescription.PartitionDescription;
 import io.ottla.service.admin.TopicDescription.ReplicaDescription;

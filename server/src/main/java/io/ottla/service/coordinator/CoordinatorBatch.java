@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;

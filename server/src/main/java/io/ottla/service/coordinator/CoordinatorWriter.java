@@ -2,8 +2,8 @@ package io.ottla.service.coordinator;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.cluster.serving.append.Event;
+import io.ottla.cluster.serving.append.PartitionAppend;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.security.authorization.Owner;

@@ -1,9 +1,9 @@
 package io.ottla.service.monitoring;
 
-import io.ottla.cluster.append.Accumulator.ProposalHistograms;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.maintenance.MaintenanceStats;
-import io.ottla.cluster.runtime.BrokerState;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.serving.append.Accumulator.ProposalHistograms;
 import io.ottla.state.limit.StateKind;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,11 +4,11 @@ import static io.ottla.replication.api.GroupSpec.METADATA_GROUP;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.runtime.Broker;
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.ClusterDataGroup;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;

@@ -2,10 +2,10 @@ package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster.OfflineState;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.monitoring.HealthProblem.Resource;
 import io.ottla.service.monitoring.HealthProblem.ResourceType;

@@ -1,9 +1,9 @@
 package io.ottla.service.monitoring;
 
-import io.ottla.cluster.runtime.Broker;
-import io.ottla.cluster.runtime.BrokerState;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.service.monitoring.DiskUsage.TopicUsage;

@@ -1,6 +1,6 @@
 package io.ottla.service.monitoring;
 
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.monitoring.HealthProblem.Resource;

@@ -2,7 +2,7 @@ package io.ottla.service.monitoring;
 
 import io.ottla.cluster.api.ErasureStatus;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.monitoring.HealthProblem.Resource;

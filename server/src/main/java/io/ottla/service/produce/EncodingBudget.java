@@ -1,6 +1,6 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

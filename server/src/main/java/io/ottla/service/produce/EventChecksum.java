@@ -1,6 +1,6 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.storage.record.DueTime;
 import io.ottla.storage.record.Header;

@@ -1,7 +1,7 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.QueueConstraints;
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

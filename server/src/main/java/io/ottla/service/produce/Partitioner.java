@@ -1,6 +1,6 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.state.metadata.Topic;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

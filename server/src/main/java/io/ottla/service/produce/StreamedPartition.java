@@ -1,6 +1,6 @@
 package io.ottla.service.produce;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
 import io.ottla.state.producer.SequenceDedupToken.Mark;

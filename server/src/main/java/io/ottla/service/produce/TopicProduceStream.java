@@ -1,9 +1,9 @@
 package io.ottla.service.produce;
 
 import io.ottla.cluster.api.TopicResolver.TopicRef;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.PartitionAppend;
-import io.ottla.cluster.append.PartitionAppend.Condition;
+import io.ottla.cluster.serving.append.Event;
+import io.ottla.cluster.serving.append.PartitionAppend;
+import io.ottla.cluster.serving.append.PartitionAppend.Condition;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

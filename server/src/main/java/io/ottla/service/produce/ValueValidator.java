@@ -3,7 +3,7 @@ package io.ottla.service.produce;
 import com.google.common.base.Suppliers;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.api.ValueDecoder;
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.content.schema.ConversionMemory;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.QuickValidation;

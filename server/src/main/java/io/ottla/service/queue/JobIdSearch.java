@@ -2,7 +2,7 @@ package io.ottla.service.queue;
 
 import io.ottla.cluster.api.Candidates;
 import io.ottla.cluster.api.Candidates.Range;
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.queue.DeliveryRange;

@@ -4,7 +4,7 @@ import static io.ottla.state.transaction.TransactionResult.DONE;
 import static io.ottla.state.transaction.TransactionResult.STALE_CURSOR;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.serving.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.offset.CommitOffsets;

@@ -1,7 +1,7 @@
 package io.ottla.service.transaction;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.serving.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.offset.CommitResult;

@@ -3,7 +3,7 @@ package io.ottla.service.webhook;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueSignals;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.TakeSource.Take;
+import io.ottla.cluster.serving.append.TakeSource.Take;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.partition.PartitionId;

@@ -1,6 +1,6 @@
 package io.ottla.cluster.api;
 
-import io.ottla.cluster.dispatch.JobDispatcher;
+import io.ottla.cluster.serving.dispatch.JobDispatcher;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.api.ReplicationGroup.Leadership;

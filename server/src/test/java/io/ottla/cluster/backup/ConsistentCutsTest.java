@@ -3,8 +3,8 @@ package io.ottla.cluster.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;

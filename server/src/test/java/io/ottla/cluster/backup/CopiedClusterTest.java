@@ -2,10 +2,10 @@ package io.ottla.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.BackupLease;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.ObjectRef;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;

@@ -3,10 +3,10 @@ package io.ottla.cluster.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.RestoreChain;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.RestoreChain;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;

@@ -3,10 +3,10 @@ package io.ottla.cluster.backup;
 import static io.ottla.cluster.backup.SimulatedCluster.DAY;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.BackupStatus.State;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.storage.bucket.Content;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.MemoryStore;

@@ -2,9 +2,9 @@ package io.ottla.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.ObjectRef;
-import io.ottla.cluster.archive.SnapshotRef;
 import io.ottla.cluster.backup.BackupRequest.UploadedSnapshot;
+import io.ottla.cluster.backup.archive.ObjectRef;
+import io.ottla.cluster.backup.archive.SnapshotRef;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 

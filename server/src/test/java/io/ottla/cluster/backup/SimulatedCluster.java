@@ -1,10 +1,10 @@
 package io.ottla.cluster.backup;
 
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.GroupCut;
-import io.ottla.cluster.archive.RestoreChain;
-import io.ottla.cluster.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.GroupCut;
+import io.ottla.cluster.backup.archive.RestoreChain;
+import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;

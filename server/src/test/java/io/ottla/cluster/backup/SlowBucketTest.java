@@ -2,7 +2,7 @@ package io.ottla.cluster.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.FaultyStore.Request;

@@ -4,12 +4,12 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.time.GuardedClock.TimeSource;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;

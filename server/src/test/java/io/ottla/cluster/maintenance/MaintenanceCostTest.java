@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.ErasureDeadline;
 import io.ottla.state.datagroup.DataCommand;

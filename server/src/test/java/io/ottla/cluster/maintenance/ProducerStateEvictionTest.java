@@ -8,10 +8,10 @@ import static io.ottla.platform.memory.TestBudgets.withStateBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ErrorCode;

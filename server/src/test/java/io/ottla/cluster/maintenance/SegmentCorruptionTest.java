@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.ClusterDataGroup;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.Clusters;

@@ -13,12 +13,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.CountingDataGroup;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ErrorCode;

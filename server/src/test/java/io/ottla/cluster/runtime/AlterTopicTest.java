@@ -4,7 +4,7 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.produce.ProduceEvents;

@@ -3,7 +3,7 @@ package io.ottla.cluster.runtime;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;

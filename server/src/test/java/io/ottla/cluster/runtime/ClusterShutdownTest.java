@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import java.io.IOException;

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.TopicRequest;

@@ -4,8 +4,13 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
 import io.ottla.cluster.maintenance.Compactor;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.service.admin.Clusters;

@@ -2,8 +2,8 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.FakeDataGroup;
-import io.ottla.cluster.append.Accumulator;
-import io.ottla.cluster.append.AccumulatorLimits;
+import io.ottla.cluster.serving.append.Accumulator;
+import io.ottla.cluster.serving.append.AccumulatorLimits;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.partition.PartitionReader;

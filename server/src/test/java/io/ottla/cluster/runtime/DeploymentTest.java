@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;

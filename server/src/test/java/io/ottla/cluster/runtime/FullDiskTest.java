@@ -8,9 +8,12 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.cluster.api.DataGroup;
-import io.ottla.cluster.append.Event;
 import io.ottla.cluster.directory.space.Ballast;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;

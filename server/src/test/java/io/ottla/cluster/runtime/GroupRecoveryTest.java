@@ -10,6 +10,8 @@ import io.ottla.cluster.directory.identity.ClusterFile.RecoveryState;
 import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceError;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.DescribeClusters;
 import io.ottla.service.admin.Readiness;

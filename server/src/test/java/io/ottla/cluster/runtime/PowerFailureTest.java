@@ -7,6 +7,7 @@ import io.ottla.cluster.runtime.DurabilityHistory.Event;
 import io.ottla.cluster.runtime.DurabilityHistory.Guarantees;
 import io.ottla.cluster.runtime.PowerFailureWorkload.Layout;
 import io.ottla.cluster.runtime.PowerFailureWorkload.Snapshot;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.state.metadata.Topic;

@@ -2,9 +2,11 @@ package io.ottla.cluster.runtime;
 
 import static io.ottla.cluster.runtime.TestDeployment.value;
 
-import io.ottla.cluster.append.Event;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.runtime.DurabilityHistory.Guarantees;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.MirroredDisk;
 import io.ottla.platform.disk.SimulatedDisk;

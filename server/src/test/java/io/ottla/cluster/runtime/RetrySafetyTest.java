@@ -5,7 +5,10 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

@@ -4,7 +4,9 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.api.ReplicaStatus;

@@ -4,9 +4,10 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.AdvertisedAddress;
-import io.ottla.cluster.listener.KafkaAddress;
-import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.serving.listener.AdvertisedAddress;
+import io.ottla.cluster.serving.listener.KafkaAddress;
+import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerFailure;
+import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;

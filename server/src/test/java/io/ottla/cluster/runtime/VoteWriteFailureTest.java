@@ -3,7 +3,8 @@ package io.ottla.cluster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;

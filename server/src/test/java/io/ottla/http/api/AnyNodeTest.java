@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.testkit.EventSource;
 import io.ottla.testkit.HangTimeout;

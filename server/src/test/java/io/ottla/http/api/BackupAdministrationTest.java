@@ -4,9 +4,9 @@ import static io.ottla.http.api.TieredTopic.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.restore.SavedBuckets;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.backup.restore.SavedBuckets;
+import io.ottla.cluster.node.membership.Build;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;

@@ -6,8 +6,8 @@ import static io.ottla.http.api.DamagedBucket.status;
 import static io.ottla.http.api.TieredTopic.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.restore.BackupCopier;
-import io.ottla.cluster.restore.BackupVerifier;
+import io.ottla.cluster.backup.restore.BackupCopier;
+import io.ottla.cluster.backup.restore.BackupVerifier;
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.backup.restore.RestoreProgress;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.HookedDisk;
 import io.ottla.service.admin.backup.RestoreBackup;

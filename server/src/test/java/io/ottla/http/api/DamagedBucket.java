@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.archive.Snapshot;
 import io.ottla.cluster.backup.ClusterArchiver;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.Snapshot;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.storage.bucket.BucketSettings;

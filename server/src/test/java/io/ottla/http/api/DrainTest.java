@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.runtime.Broker;
-import io.ottla.cluster.runtime.BrokerState;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.replication.HookedDisk;
 import io.ottla.replication.RaftBroker;
 import java.io.IOException;

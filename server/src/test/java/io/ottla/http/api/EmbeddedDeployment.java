@@ -1,12 +1,12 @@
 package io.ottla.http.api;
 
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.DeploymentConfig;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.serving.listener.KafkaPorts;
+import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.server.TestHttpConfigs;

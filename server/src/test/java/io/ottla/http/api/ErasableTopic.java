@@ -3,8 +3,8 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.segment.SegmentSummary;
 import java.time.Duration;

@@ -4,9 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.replication.api.ReplicationSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;

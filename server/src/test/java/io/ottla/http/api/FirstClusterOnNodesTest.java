@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.ClusterCreator;
 import io.ottla.cluster.runtime.ClusterSpec;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;

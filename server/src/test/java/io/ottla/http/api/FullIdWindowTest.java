@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.node.membership.Build;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.state.limit.StateKind;

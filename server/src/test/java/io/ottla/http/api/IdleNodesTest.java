@@ -3,8 +3,8 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.membership.PeerServices;
+import io.ottla.cluster.node.membership.Build;
+import io.ottla.cluster.node.membership.PeerServices;
 import io.ottla.cluster.runtime.TestDeployment;
 import java.io.IOException;
 import java.nio.file.Path;

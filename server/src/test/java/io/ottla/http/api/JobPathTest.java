@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.membership.PeerServices;
+import io.ottla.cluster.node.membership.Build;
+import io.ottla.cluster.node.membership.PeerServices;
 import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;

@@ -3,9 +3,9 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.FaultyStore;

@@ -5,11 +5,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.node.membership.Build;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.OptionalLong;

@@ -3,7 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.testkit.HangTimeout;

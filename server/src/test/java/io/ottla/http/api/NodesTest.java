@@ -8,7 +8,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.security.audit.AuditLog;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.ottla.http.api;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.consumer.kafka.GroupOffsets;

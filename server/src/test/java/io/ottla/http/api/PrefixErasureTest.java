@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Owner;

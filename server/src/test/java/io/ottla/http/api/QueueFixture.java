@@ -25,7 +25,7 @@ import tools.jackson.databind.JsonNode;
 final class QueueFixture extends AppenderBase<ILoggingEvent>
     implements BeforeEachCallback, AfterEachCallback {
   private static final List<Logger> LOGGERS =
-      Stream.of("cluster.maintenance.QueueLossLog", "cluster.scan", "service.queue")
+      Stream.of("cluster.maintenance.QueueLossLog", "cluster.maintenance.scan", "service.queue")
           .map(name -> (Logger) LoggerFactory.getLogger("io.ottla." + name))
           .toList();
 

@@ -5,7 +5,7 @@ import static io.ottla.testkit.Api.urlEncode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.kafka.server.KafkaServer;

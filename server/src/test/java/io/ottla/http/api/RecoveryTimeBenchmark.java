@@ -4,9 +4,9 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.GroupCut;
 import io.ottla.cluster.backup.ClusterArchiver;
-import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.backup.archive.GroupCut;
+import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;

@@ -4,11 +4,11 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.restore.RestoreProgress;
+import io.ottla.cluster.node.membership.Build;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;

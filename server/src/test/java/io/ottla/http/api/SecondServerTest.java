@@ -4,9 +4,9 @@ import static io.ottla.http.api.TieredTopic.eventually;
 import static io.ottla.http.api.TieredTopic.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.restore.BackupCopier;
-import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.backup.restore.BackupCopier;
+import io.ottla.cluster.backup.restore.RestoreProgress;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;

@@ -3,7 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.storage.bucket.SlowLinkStore;
 import io.ottla.storage.bucket.TestBucketSettings;

@@ -3,7 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.node.membership.Build;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.ottla.cluster.backup.ClusterArchiver;
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.runtime.BrokerSettings;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.api.TestReplicationSettings;

@@ -7,8 +7,8 @@ import static io.ottla.http.api.TieredTopic.range;
 import static io.ottla.http.api.TieredTopic.valuesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.FetchBatches;

@@ -4,8 +4,8 @@ import static io.ottla.http.api.TieredTopic.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.backup.ClusterArchiver;
-import io.ottla.cluster.restore.BackupCopier;
-import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.backup.restore.BackupCopier;
+import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;

@@ -11,7 +11,7 @@ import static io.ottla.http.api.TieredTopic.valuesOf;
 import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.restore.BackupCopier;
+import io.ottla.cluster.backup.restore.BackupCopier;
 import io.ottla.http.api.DamagedBucket.Damage;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.FeatureLevel;
-import io.ottla.cluster.membership.Build;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.replication.RaftBroker;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,9 +3,9 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.membership.PeerServices;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.membership.Build;
+import io.ottla.cluster.node.membership.PeerServices;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.fetch.FetchBatches;
 import io.ottla.service.fetch.FetchBatches.FetchLimits;

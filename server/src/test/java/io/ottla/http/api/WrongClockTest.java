@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.listener.ServerAddress;
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.http.server.TestHttpConfigs;
 import io.ottla.platform.disk.SystemDisk;

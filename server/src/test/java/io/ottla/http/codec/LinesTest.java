@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.json.Json;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.RandomJson;

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.ProduceBody.RequestParams;
 import io.ottla.http.codec.ProduceBody.ResultFormat;
 import io.ottla.platform.result.ErrorCode;

@@ -1,11 +1,10 @@
 package io.ottla.http.handler;
 
-import io.ottla.service.consumer.offset.CommitResult;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.cluster.runtime.QuarantineListing.ListedDirectory;
+import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.TestRequests;
@@ -31,6 +30,7 @@ import io.ottla.service.consumer.GroupDescription.MemberDescription;
 import io.ottla.service.consumer.GroupDescription.OwnedPartition;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.consumer.GroupState;
+import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.consumer.offset.CommitResult.Committed;
 import io.ottla.service.consumer.offset.OffsetsResult;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;

@@ -1,8 +1,8 @@
 package io.ottla.http.server;
 
-import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.http.handler.metrics.ServerCounts;
 import io.ottla.http.routing.Route;
 import io.ottla.platform.disk.SystemDisk;

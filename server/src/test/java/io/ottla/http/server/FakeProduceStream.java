@@ -2,7 +2,7 @@ package io.ottla.http.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

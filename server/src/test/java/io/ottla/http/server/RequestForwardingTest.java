@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.membership.NodeConfig;
-import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.node.membership.NodeConfig;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.routing.Route;

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.BrokerEndpoint;
-import io.ottla.cluster.listener.AdvertisedAddress;
-import io.ottla.cluster.listener.KafkaAddress;
-import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.serving.listener.AdvertisedAddress;
+import io.ottla.cluster.serving.listener.KafkaAddress;
+import io.ottla.cluster.serving.listener.KafkaPorts;
+import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;

@@ -5,7 +5,7 @@ import static io.ottla.kafka.server.KafkaClusterFixture.TOPIC;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.kafka.handler.topic.Administration;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.listener.AdvertisedAddress;
-import io.ottla.cluster.listener.KafkaAddress;
-import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.serving.listener.AdvertisedAddress;
+import io.ottla.cluster.serving.listener.KafkaAddress;
+import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.kafka.server.TerraformTopic.Plan;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.QueueQuery;
-import io.ottla.cluster.reassignment.FileTransferService;
+import io.ottla.cluster.node.reassignment.FileTransferService;
 import io.ottla.platform.json.JsonSamples;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.state.group.model.GroupTable;
@@ -31,7 +31,7 @@ import tools.jackson.databind.type.TypeFactory;
  * follows the compatibility rules in {@code docs/internals/formats.md}.
  */
 class InterNodeProtocolTest {
-  private static final String LEADER_RPC = "io.ottla.cluster.forwarding.LeaderRpc";
+  private static final String LEADER_RPC = "io.ottla.cluster.node.forwarding.LeaderRpc";
 
   /** The classes whose non-private constants are frame kinds, status codes or versions. */
   private static final List<String> BINARY_PROTOCOL_CLASSES =
@@ -39,7 +39,7 @@ class InterNodeProtocolTest {
           Hello.class.getName(),
           Frame.class.getName(),
           LEADER_RPC,
-          "io.ottla.cluster.membership.NodeRpc",
+          "io.ottla.cluster.node.membership.NodeRpc",
           "io.ottla.replication.remote.BrokerRpc",
           "io.ottla.replication.remote.RemoteReplicaSource",
           FileTransferService.class.getName());

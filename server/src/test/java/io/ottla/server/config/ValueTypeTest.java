@@ -3,7 +3,7 @@ package io.ottla.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.listener.AdvertisedAddress;
+import io.ottla.cluster.serving.listener.AdvertisedAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;

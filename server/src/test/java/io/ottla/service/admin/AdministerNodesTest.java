@@ -2,10 +2,10 @@ package io.ottla.service.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.membership.DeploymentView;
-import io.ottla.cluster.placement.BrokerName;
-import io.ottla.cluster.placement.Topology;
-import io.ottla.cluster.placement.TopologyCommand.BeginVoterMove;
+import io.ottla.cluster.node.membership.DeploymentView;
+import io.ottla.cluster.node.placement.BrokerName;
+import io.ottla.cluster.node.placement.Topology;
+import io.ottla.cluster.node.placement.TopologyCommand.BeginVoterMove;
 import io.ottla.service.admin.NodeDescription.ReassignmentDescription;
 import io.ottla.state.metadata.RestoreLog;
 import io.ottla.state.metadata.TopicClaims;

@@ -4,9 +4,9 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.service.consumer.ConsumerMembership;

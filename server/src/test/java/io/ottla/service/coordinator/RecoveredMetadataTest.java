@@ -11,12 +11,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
-import io.ottla.cluster.reassignment.MigrationSource;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.node.reassignment.MigrationSource;
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;

@@ -5,7 +5,7 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.MemoryPool;

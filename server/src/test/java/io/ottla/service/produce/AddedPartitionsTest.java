@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
-import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;

@@ -2,9 +2,9 @@ package io.ottla.service.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.service.produce.AppendBatches.Batch;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Appended;

@@ -3,7 +3,7 @@ package io.ottla.service.produce;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.storage.record.Header;
 import java.nio.ByteBuffer;

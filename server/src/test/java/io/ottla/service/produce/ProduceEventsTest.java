@@ -2,8 +2,8 @@ package io.ottla.service.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.ScriptedGroup;
+import io.ottla.cluster.serving.append.Event;
+import io.ottla.cluster.serving.append.ScriptedGroup;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;

@@ -5,8 +5,8 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.ScriptedGroup;
+import io.ottla.cluster.serving.append.Event;
+import io.ottla.cluster.serving.append.ScriptedGroup;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.security.authorization.Owner;

@@ -2,7 +2,7 @@ package io.ottla.service.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.security.authorization.Owner;
 import java.util.List;
 import java.util.Optional;

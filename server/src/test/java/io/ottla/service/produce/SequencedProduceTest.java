@@ -4,8 +4,8 @@ import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.append.ScriptedGroup;
+import io.ottla.cluster.serving.append.Event;
+import io.ottla.cluster.serving.append.ScriptedGroup;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;

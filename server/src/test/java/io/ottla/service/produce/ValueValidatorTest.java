@@ -9,7 +9,7 @@ import io.ottla.cluster.api.CompiledSchemas;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TestSchemas;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.QuickValidation;
 import io.ottla.platform.memory.MemoryPool;

@@ -2,8 +2,8 @@ package io.ottla.service.queue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.append.Accumulator;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.serving.append.Accumulator;
 import io.ottla.platform.memory.Claimant;
 import io.ottla.platform.memory.EvictableClient;
 import io.ottla.platform.memory.MemoryPool;

@@ -4,9 +4,9 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.AllocateProducerId;

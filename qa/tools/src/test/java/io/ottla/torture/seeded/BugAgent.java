@@ -35,7 +35,7 @@ public final class BugAgent {
    */
   static final String DROP_RESPONSES = "drop-responses";
 
-  private static final String LEADER_CLIENT = "io.ottla.cluster.forwarding.LeaderClient";
+  private static final String LEADER_CLIENT = "io.ottla.cluster.node.forwarding.LeaderClient";
   private static final int MIN_JOURNAL_BYTES = 12_000;
   private static final int SEGMENT_HEADER_BYTES = 8;
   private static final int TRUNCATED_ENTRIES = 2;
@@ -100,11 +100,11 @@ public final class BugAgent {
       case APPEND_REPORTED_AS_FAILED ->
           advise(
               inst,
-              "io.ottla.cluster.append.PendingAppend",
+              "io.ottla.cluster.serving.append.PendingAppend",
               named("completeApplied"),
               Advices.ReportNotAppended.class);
       case FAILURE_REPORTED_AS_APPENDED -> {
-        String pendingAppend = "io.ottla.cluster.append.PendingAppend";
+        String pendingAppend = "io.ottla.cluster.serving.append.PendingAppend";
         advise(inst, pendingAppend, named("completeUnknown"), Advices.ReportAppended.class);
         advise(inst, pendingAppend, named("completeNotAppended"), Advices.ReportAppended.class);
       }

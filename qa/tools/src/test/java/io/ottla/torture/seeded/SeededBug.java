@@ -95,7 +95,7 @@ enum SeededBug {
   /** A node keeps accepting requests from a peer that has been replaced. */
   REPLACED_NODE_NOT_FENCED(
       new DetectionMethod.DedicatedTest(
-          "io.ottla.cluster.membership.NodeLinksTest#disconnectsAndRejectsReplacedNode")),
+          "io.ottla.cluster.node.membership.NodeLinksTest#disconnectsAndRejectsReplacedNode")),
   /** The record that a peer was replaced does not survive a power failure. */
   NODE_REPLACEMENT_NOT_FSYNCED(
       new DetectionMethod.DedicatedTest(

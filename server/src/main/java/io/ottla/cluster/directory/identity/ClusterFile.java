@@ -1,7 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterIdentity.BrokerIdentity;
 import io.ottla.state.metadata.Rollback;

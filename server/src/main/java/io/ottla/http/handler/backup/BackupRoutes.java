@@ -3,8 +3,8 @@ package io.ottla.http.handler.backup;
 import static io.ottla.security.authorization.Action.OPERATE;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.backup.archive.EventRange;
+import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.IsoTime;
 import io.ottla.http.problem.Problem;

@@ -1,6 +1,6 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.codec.ProduceBody;
 import io.ottla.http.json.KnownFields;

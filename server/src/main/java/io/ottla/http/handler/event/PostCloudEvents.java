@@ -1,6 +1,6 @@
 package io.ottla.http.handler.event;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.CloudEventsParser;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.ProduceBody;

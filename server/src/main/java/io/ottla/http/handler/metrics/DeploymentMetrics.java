@@ -1,9 +1,9 @@
 package io.ottla.http.handler.metrics;
 
-import io.ottla.cluster.append.Accumulator.ProposalHistograms;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.maintenance.MaintenanceStats;
-import io.ottla.cluster.runtime.BrokerState;
+import io.ottla.cluster.runtime.broker.BrokerState;
+import io.ottla.cluster.serving.append.Accumulator.ProposalHistograms;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.monitoring.ClusterStats;
 import io.ottla.service.monitoring.ClusterStats.BrokerStats;

@@ -1,11 +1,11 @@
 package io.ottla.http.handler.metrics;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.membership.Build;
-import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.membership.PlacementReport;
-import io.ottla.cluster.placement.Topology;
-import io.ottla.cluster.placement.WaitReason;
+import io.ottla.cluster.node.membership.Build;
+import io.ottla.cluster.node.membership.Nodes;
+import io.ottla.cluster.node.membership.PlacementReport;
+import io.ottla.cluster.node.placement.Topology;
+import io.ottla.cluster.node.placement.WaitReason;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.routing.Request;

@@ -1,6 +1,6 @@
 package io.ottla.http.handler.upload;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.codec.LineParser;
 import io.ottla.http.problem.HttpErrors;
 import io.ottla.http.wire.body.StreamingRequestBody;

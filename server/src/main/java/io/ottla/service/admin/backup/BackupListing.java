@@ -1,15 +1,15 @@
 package io.ottla.service.admin.backup;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.DamagedArchiveException;
-import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.archive.ObjectKeys;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.backup.archive.BackupLease;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.DamagedArchiveException;
+import io.ottla.cluster.backup.archive.EventRange;
+import io.ottla.cluster.backup.archive.ObjectKeys;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.UnsupportedArchiveException;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.concurrent.ParallelIo;
 import io.ottla.state.metadata.BackupDamage;
 import io.ottla.storage.bucket.ObjectStore;

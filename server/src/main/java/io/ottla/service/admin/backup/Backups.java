@@ -1,8 +1,8 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.archive.ClusterArchive;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
+import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

@@ -1,7 +1,7 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.archive.BackupLease;
 import io.ottla.cluster.backup.BackupStatus;
+import io.ottla.cluster.backup.archive.BackupLease;
 import io.ottla.service.admin.backup.BackupListing.Entry;
 import io.ottla.storage.bucket.BucketSettings;
 import java.time.Duration;

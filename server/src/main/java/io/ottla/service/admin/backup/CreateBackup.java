@@ -1,13 +1,13 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.archive.RestorePoint;
 import io.ottla.cluster.backup.ClusterArchiver;
-import io.ottla.cluster.restore.BackupCopier;
-import io.ottla.cluster.restore.RestorePointSummary;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.EventRange;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.restore.BackupCopier;
+import io.ottla.cluster.backup.restore.RestorePointSummary;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedOperation;

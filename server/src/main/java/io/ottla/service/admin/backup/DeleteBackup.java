@@ -1,14 +1,14 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.archive.BackupLease;
-import io.ottla.cluster.archive.ClusterArchive;
-import io.ottla.cluster.archive.DamagedArchiveException;
-import io.ottla.cluster.archive.RestoreChain;
-import io.ottla.cluster.archive.RestorePoint;
-import io.ottla.cluster.archive.UnsupportedArchiveException;
 import io.ottla.cluster.backup.BackupStatus;
 import io.ottla.cluster.backup.ClusterArchiver;
-import io.ottla.cluster.restore.SelectedBackup;
+import io.ottla.cluster.backup.archive.BackupLease;
+import io.ottla.cluster.backup.archive.ClusterArchive;
+import io.ottla.cluster.backup.archive.DamagedArchiveException;
+import io.ottla.cluster.backup.archive.RestoreChain;
+import io.ottla.cluster.backup.archive.RestorePoint;
+import io.ottla.cluster.backup.archive.UnsupportedArchiveException;
+import io.ottla.cluster.backup.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;

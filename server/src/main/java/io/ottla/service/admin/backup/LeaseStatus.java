@@ -1,6 +1,6 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.archive.BackupLease;
+import io.ottla.cluster.backup.archive.BackupLease;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,7 +1,7 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.restore.ReplayedCluster;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.backup.restore.ReplayedCluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.CrossCoordinatorRequests.RestoredCommit;
 import io.ottla.service.coordinator.GroupCoordinators;

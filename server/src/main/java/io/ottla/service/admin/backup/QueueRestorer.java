@@ -1,6 +1,6 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.restore.ReplayedCluster;
+import io.ottla.cluster.backup.restore.ReplayedCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.queue.Lease;

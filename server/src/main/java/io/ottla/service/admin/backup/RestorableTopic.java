@@ -1,6 +1,6 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.state.metadata.ClusterView;
 import java.time.Instant;
 import java.util.Comparator;

@@ -2,12 +2,12 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.QueueConstraints;
-import io.ottla.cluster.append.AccumulatorLimits;
-import io.ottla.cluster.restore.ReplayedCluster;
-import io.ottla.cluster.restore.RestoreProgress;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.backup.restore.ReplayedCluster;
+import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.cluster.runtime.LeaderEpochFence;
 import io.ottla.cluster.runtime.TopicClaimer;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.serving.append.AccumulatorLimits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.coordinator.GroupCoordinators;

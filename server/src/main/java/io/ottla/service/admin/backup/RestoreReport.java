@@ -1,8 +1,8 @@
 package io.ottla.service.admin.backup;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.restore.RestorePointSummary;
+import io.ottla.cluster.backup.archive.EventRange;
+import io.ottla.cluster.backup.restore.RestorePointSummary;
 import io.ottla.platform.json.JsonMappers;
 import java.time.Instant;
 import java.util.List;

@@ -2,7 +2,7 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

@@ -2,11 +2,11 @@ package io.ottla.service.admin.backup;
 
 import io.ottla.cluster.api.EndOffsets;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.archive.EventRange;
-import io.ottla.cluster.restore.ReplayedCluster;
-import io.ottla.cluster.restore.SelectedBackup;
-import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.backup.archive.EventRange;
+import io.ottla.cluster.backup.restore.ReplayedCluster;
+import io.ottla.cluster.backup.restore.SelectedBackup;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand.FinishRestore.Undo;

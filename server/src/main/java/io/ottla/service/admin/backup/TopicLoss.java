@@ -1,6 +1,6 @@
 package io.ottla.service.admin.backup;
 
-import io.ottla.cluster.archive.EventRange;
+import io.ottla.cluster.backup.archive.EventRange;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.stream.Stream;

@@ -1,9 +1,9 @@
 package io.ottla.service.admin.verification;
 
-import io.ottla.cluster.runtime.Broker;
-import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.ClusterDataGroup;
 import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.broker.Broker;
+import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;

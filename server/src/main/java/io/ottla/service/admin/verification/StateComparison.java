@@ -1,6 +1,6 @@
 package io.ottla.service.admin.verification;
 
-import io.ottla.cluster.runtime.ClusterDataGroup;
+import io.ottla.cluster.runtime.cluster.ClusterDataGroup;
 import io.ottla.service.admin.verification.ClusterCheck.GroupCheck;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.DataCommand;

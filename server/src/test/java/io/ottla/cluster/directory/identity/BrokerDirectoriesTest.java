@@ -3,7 +3,7 @@ package io.ottla.cluster.directory.identity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.disk.SimulatedDisk.PowerFailureException;

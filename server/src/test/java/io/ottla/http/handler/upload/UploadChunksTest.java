@@ -3,7 +3,7 @@ package io.ottla.http.handler.upload;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.handler.upload.UploadChunks.Chunk;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;

@@ -2,7 +2,7 @@ package io.ottla.kafka.handler.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.server.KafkaClients;

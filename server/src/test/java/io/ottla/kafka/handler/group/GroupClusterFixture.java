@@ -2,10 +2,10 @@ package io.ottla.kafka.handler.group;
 
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.Event;
-import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.serving.append.Event;
+import io.ottla.cluster.serving.listener.KafkaPorts;
 import io.ottla.kafka.server.BrokerPorts;
 import io.ottla.kafka.server.KafkaServer;
 import io.ottla.kafka.server.TestKafkaServers;

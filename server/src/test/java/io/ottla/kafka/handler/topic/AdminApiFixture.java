@@ -1,9 +1,9 @@
 package io.ottla.kafka.handler.topic;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.kafka.handler.cluster.ClusterApis;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;

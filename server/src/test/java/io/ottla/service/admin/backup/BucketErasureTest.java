@@ -2,7 +2,7 @@ package io.ottla.service.admin.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.archive.BackupLease;
+import io.ottla.cluster.backup.archive.BackupLease;
 import io.ottla.service.admin.backup.BackupListing.Entry;
 import io.ottla.service.admin.backup.BackupListing.State;
 import java.time.Duration;

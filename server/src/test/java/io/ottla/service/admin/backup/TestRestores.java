@@ -2,7 +2,7 @@ package io.ottla.service.admin.backup;
 
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.restore.RestoreProgress;
+import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.testkit.Api;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.platform.result.Rejections;

@@ -1,6 +1,6 @@
 package io.ottla.http.handler.webhook.incoming;
 
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;

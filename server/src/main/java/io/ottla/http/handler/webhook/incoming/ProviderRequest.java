@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Suppliers;
 import com.google.common.hash.Hashing;
-import io.ottla.cluster.append.Event;
+import io.ottla.cluster.serving.append.Event;
 import io.ottla.http.handler.event.PostCloudEvents;
 import io.ottla.http.handler.event.TraceHeaders;
 import io.ottla.http.json.Ascii;

@@ -1,8 +1,0 @@
-/**
- * Access to groups whose leader is on another node: leader tracking, forwarding of proposals and
- * reads, and metadata propagation. See decision 53.
- */
-@NullMarked
-package io.ottla.cluster.forwarding;
-
-import org.jspecify.annotations.NullMarked;

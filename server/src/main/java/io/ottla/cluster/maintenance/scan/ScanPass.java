@@ -1,0 +1,355 @@
+package io.ottla.cluster.maintenance.scan;
+
+import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
+import io.ottla.cluster.maintenance.scan.QueueFilters.CompiledRules;
+import io.ottla.content.filter.EventContent;
+import io.ottla.content.filter.Filter;
+import io.ottla.content.filter.FilterThrottle;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionRead;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.state.queue.ErrorRun;
+import io.ottla.state.queue.Scan;
+import io.ottla.state.queue.Scan.Match;
+import io.ottla.state.queue.Scan.QueueMatches;
+import io.ottla.state.queue.ScanTable.Request;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.record.DueTime;
+import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatches;
+import io.ottla.storage.record.StoredRecord;
+import io.ottla.storage.segment.BucketUnavailableException;
+import io.ottla.storage.segment.ReadTarget;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One read of consecutive offsets, which collects the matches of many queues. It ends early after a
+ * bounded time or number of matches, but covers at least one offset. Used once, by one thread.
+ *
+ * <p>A queue leaves the pass early if it has no space for more matches, or if its owner has
+ * exceeded the {@link PassQuota}. The pass skips the offsets that no remaining queue needs.
+ */
+final class ScanPass {
+  private static final int READ_BYTES = 64 * 1024;
+
+  /** One thread scans all partitions of a data group, so it must not wait for the bucket. */
+  private static final ReadTarget TARGET = ReadTarget.HEAP.withoutWaiting();
+
+  /** Bounds the size of the command. Each match, run of errors and queue that has left counts. */
+  private static final int MAX_RESULTS = 5000;
+
+  private final String topic;
+  private final QueueFilters filters;
+  private final List<Request> requests;
+  private final long attachedFrom;
+  private final LongPredicate isAttached;
+  private final FilterThrottle throttle = new FilterThrottle();
+  private final ValueDecoder valueDecoder;
+  private final PassQuota quota;
+
+  /** The requests that have not left the pass, by source id. */
+  private final Map<Long, Request> openRequests = new HashMap<>();
+
+  /** The offsets at which queues have left the pass. */
+  private final Map<Long, Long> endOffsets = new HashMap<>();
+
+  /** Caches {@link #isAttached}, which takes a lock. */
+  private final Map<Long, Boolean> attached = new HashMap<>();
+
+  private final Map<Long, List<Match>> matches = new LinkedHashMap<>();
+  private final Map<Long, List<ErrorRun>> errors = new HashMap<>();
+  private int resultCount;
+
+  /** The offset after the last event that was examined. Offsets without events may follow. */
+  private long examinedEnd;
+
+  private long fromOffset;
+  private long endOffset;
+  private long nextOffset;
+
+  /**
+   * Creates a pass.
+   *
+   * @param attachedFrom the offset from which the attached queues take part
+   * @param isAttached tests a source id. If the answer has changed since the plan, apply ignores
+   *     the affected results
+   */
+  ScanPass(
+      String topic,
+      SchemaProvider schemas,
+      QueueFilters filters,
+      List<Request> requests,
+      long attachedFrom,
+      LongPredicate isAttached,
+      PassQuota quota) {
+    this.topic = topic;
+    this.valueDecoder = new ValueDecoder(schemas, throttle);
+    this.filters = filters;
+    this.requests = requests;
+    this.attachedFrom = attachedFrom;
+    this.isAttached = isAttached;
+    this.quota = quota;
+    for (Request request : requests) {
+      openRequests.put(request.queue().sourceId(), request);
+      attached.put(request.queue().sourceId(), false);
+    }
+  }
+
+  /**
+   * Scans a prefix of {@code [from, end)}, and returns the exclusive end of that prefix.
+   *
+   * @param isUnavailable tests whether the only copy of an offset is known to be damaged. If it
+   *     cannot be read, it then counts as corrupt
+   * @throws BucketUnavailableException if the first offset is offloaded, and not in the cache
+   */
+  long run(
+      PartitionReader reader,
+      BatchDecoder decoder,
+      PartitionId partition,
+      LongPredicate isUnavailable,
+      long from,
+      long end)
+      throws IOException {
+    fromOffset = from;
+    nextOffset = from;
+    examinedEnd = from;
+    endOffset = end;
+    while (!isDone()) {
+      try {
+        scanRead(
+            reader.read(partition.topicId(), partition.partition(), nextOffset, READ_BYTES, TARGET),
+            decoder);
+      } catch (CorruptBatchException e) {
+        examine(nextOffset, null);
+      } catch (BucketUnavailableException e) {
+        if (!(e instanceof BucketUnavailableException.DownloadPending)
+            && isUnavailable.test(nextOffset)) {
+          examine(nextOffset, null);
+        } else if (nextOffset == from) {
+          throw e;
+        } else {
+          break;
+        }
+      } finally {
+        throttle.release();
+      }
+    }
+    return nextOffset;
+  }
+
+  private boolean isDone() {
+    return nextOffset >= endOffset
+        || resultCount + endOffsets.size() >= MAX_RESULTS
+        || (openRequests.isEmpty() && nextOffset < attachedFrom)
+        || (nextOffset > fromOffset && quota.hasExpired());
+  }
+
+  private void scanRead(PartitionRead read, BatchDecoder decoder) throws IOException {
+    if (read instanceof PartitionRead.OutOfRange(var offsets)
+        && nextOffset < offsets.logStartOffset()) {
+      // The trim has moved every queue to the new start.
+      nextOffset = Math.min(offsets.logStartOffset(), endOffset);
+      return;
+    }
+    if (!(read instanceof PartitionRead.Batches batches) || !batches.bytes().hasRemaining()) {
+      throw new IOException("this replica does not have offset " + nextOffset);
+    }
+    for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
+      while (nextOffset < batch.nextOffset()) {
+        scanPart(batch, decoder);
+        if (isDone()) {
+          return;
+        }
+      }
+    }
+  }
+
+  /** Scans the part of a batch that covers {@link #nextOffset}, until the pass is done. */
+  private void scanPart(RecordBatch batch, BatchDecoder decoder) throws IOException {
+    BatchDecoder.DecodedPart part;
+    try {
+      part = decoder.partAt(batch, nextOffset);
+    } catch (CorruptBatchException e) {
+      do {
+        examine(nextOffset, null);
+      } while (nextOffset < batch.nextOffset() && !isDone());
+      return;
+    }
+    for (StoredRecord record : part.records()) {
+      if (record.offset() >= nextOffset && record.offset() < endOffset) {
+        throttle.beforeEvaluating(new EventContent(topic, record));
+        valueDecoder.decodeForFilter(
+            record,
+            filters.usesKey(),
+            filters.usesValue(),
+            decoded -> {
+              examine(decoded.offset(), decoded);
+              return true;
+            });
+        if (isDone()) {
+          return;
+        }
+      }
+    }
+    nextOffset = Math.clamp(part.nextOffset(), nextOffset, endOffset);
+  }
+
+  /**
+   * A corrupt event, whose record is null, might have matched any queue. So might an undecodable
+   * one.
+   */
+  private void examine(long offset, @Nullable StoredRecord record) {
+    EventContent event = record == null ? null : new EventContent(topic, record);
+    boolean isUndecodable = event != null && event.isUndecodable();
+    int openBefore = openRequests.size();
+    quota.startEvent(valueDecoder.holdsMemory());
+    for (CompiledRules queue : candidates(offset, isUndecodable ? null : event)) {
+      if (!takesPart(queue.sourceId(), offset)) {
+        continue;
+      }
+      if (quota.isExceeded(queue.owner())) {
+        leave(queue.sourceId(), offset);
+        continue;
+      }
+      Filter.Verdict verdict = evaluate(queue, event);
+      if (verdict == Filter.Verdict.MATCH) {
+        add(queue.sourceId(), toMatch(offset, record, queue.rules().orderedByKey()));
+      } else if (verdict == Filter.Verdict.ERROR && queue.usesUndecodablePart(event)) {
+        add(queue.sourceId(), new Match(offset, Scan.NO_KEY, Scan.UNDECODABLE));
+      } else if (verdict == Filter.Verdict.ERROR) {
+        addError(queue, Objects.requireNonNull(event), offset);
+      }
+    }
+    quota.countEvent();
+    nextOffset = offset + 1;
+    examinedEnd = nextOffset;
+    if (openRequests.size() < openBefore && !openRequests.isEmpty()) {
+      skipToNextQueue();
+    }
+  }
+
+  private Collection<CompiledRules> candidates(long offset, @Nullable EventContent event) {
+    MissingFields missing = filters.missingFields();
+    if (event == null || !missing.advanceTo(offset)) {
+      return filters.candidates(event, (_, _) -> {});
+    }
+    return filters.candidates(
+        event,
+        (field, queues) -> missing.onMissing(field, queues, filter -> fails(filter, event), quota));
+  }
+
+  private boolean fails(Filter filter, EventContent event) {
+    throttle.beforeEvaluating(event);
+    return filter.evaluate(event) == Filter.Verdict.ERROR;
+  }
+
+  private void skipToNextQueue() {
+    long neededFrom = attachedFrom;
+    for (Request request : openRequests.values()) {
+      neededFrom = Math.min(neededFrom, request.fromOffset());
+    }
+    nextOffset = Math.clamp(neededFrom, nextOffset, endOffset);
+  }
+
+  /** Ends a queue's part in the pass, with its matches complete below an offset. */
+  private void leave(long sourceId, long offset) {
+    openRequests.remove(sourceId);
+    attached.put(sourceId, false);
+    endOffsets.put(sourceId, offset);
+    matches.putIfAbsent(sourceId, List.of());
+  }
+
+  private boolean takesPart(long sourceId, long offset) {
+    Request request = openRequests.get(sourceId);
+    return request != null
+        ? offset >= request.fromOffset()
+        : offset >= attachedFrom && attached.computeIfAbsent(sourceId, isAttached::test);
+  }
+
+  private Filter.Verdict evaluate(CompiledRules queue, @Nullable EventContent event) {
+    Filter filter = queue.filter();
+    if (filter == null || event == null) {
+      return Filter.Verdict.MATCH;
+    }
+    throttle.beforeEvaluating(event);
+    long startNanos = quota.nowNanos();
+    Filter.Verdict verdict = filter.evaluate(event);
+    if (verdict == Filter.Verdict.NO_MATCH && event.isUndecodable()) {
+      verdict = filter.evaluateWithoutUndecodable(event);
+    }
+    quota.charge(queue.owner(), startNanos);
+    return verdict;
+  }
+
+  private static Match toMatch(long offset, @Nullable StoredRecord record, boolean needsKey) {
+    if (record == null) {
+      return new Match(offset, Scan.NO_KEY, Scan.CORRUPT);
+    }
+    long keyHash = needsKey ? Scan.hashKey(record.key()) : Scan.NO_KEY;
+    return new Match(offset, keyHash, Math.max(0, DueTime.of(record.headers())));
+  }
+
+  private void add(long sourceId, Match match) {
+    List<Match> ofQueue = matches.computeIfAbsent(sourceId, _ -> new ArrayList<>());
+    ofQueue.add(match);
+    resultCount++;
+    Request request = openRequests.get(sourceId);
+    if (request != null && ofQueue.size() >= request.maxMatches()) {
+      leave(sourceId, match.offset() + 1);
+    }
+  }
+
+  private void addError(CompiledRules queue, EventContent event, long offset) {
+    long startNanos = quota.nowNanos();
+    int cause = Objects.requireNonNull(queue.filter()).causeOfError(event);
+    quota.charge(queue.owner(), startNanos);
+    ErrorRun error = ErrorRun.of(examinedEnd, offset, cause);
+    List<ErrorRun> runs = errors.computeIfAbsent(queue.sourceId(), _ -> new ArrayList<>());
+    if (!runs.isEmpty() && runs.getLast().precedes(error)) {
+      runs.add(runs.removeLast().plus(error));
+    } else {
+      runs.add(error);
+      resultCount++;
+    }
+    matches.computeIfAbsent(queue.sourceId(), _ -> new ArrayList<>());
+  }
+
+  /** Returns a queue's errors. A run that reaches the last event includes any markers after it. */
+  private List<ErrorRun> errorsOf(long sourceId) {
+    return errors.getOrDefault(sourceId, List.of()).stream()
+        .map(run -> run.end() == examinedEnd ? run.withBounds(run.first(), nextOffset) : run)
+        .toList();
+  }
+
+  /**
+   * Returns the result for each queue that has a match or an error or has left, and for each
+   * request that the pass reached.
+   */
+  List<QueueMatches> matches() {
+    for (Request request : requests) {
+      if (request.fromOffset() <= nextOffset) {
+        matches.putIfAbsent(request.queue().sourceId(), List.of());
+      }
+    }
+    List<QueueMatches> results = new ArrayList<>();
+    matches.forEach(
+        (sourceId, ofQueue) ->
+            results.add(
+                new QueueMatches(
+                    sourceId,
+                    endOffsets.getOrDefault(sourceId, nextOffset),
+                    ofQueue,
+                    errorsOf(sourceId))));
+    return results;
+  }
+}

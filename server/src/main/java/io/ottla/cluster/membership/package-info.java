@@ -1,8 +1,0 @@
-/**
- * Membership of a multi-node deployment: bootstrap, the exchange of node status, and the controller
- * quorum, which elects the controller and replicates the cluster list and broker assignments.
- */
-@NullMarked
-package io.ottla.cluster.membership;
-
-import org.jspecify.annotations.NullMarked;

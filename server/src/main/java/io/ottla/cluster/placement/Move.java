@@ -1,4 +1,0 @@
-package io.ottla.cluster.placement;
-
-/** A broker or voter, and the node that it would be moved to. Immutable. */
-public record Move(BrokerName name, int to) {}

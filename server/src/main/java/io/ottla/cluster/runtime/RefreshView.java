@@ -1,9 +1,0 @@
-package io.ottla.cluster.runtime;
-
-import com.fasterxml.jackson.annotation.JsonTypeName;
-import io.ottla.cluster.api.PeerQueries.NodeCommand;
-import java.util.UUID;
-
-/** Requests that a node bring its metadata view of a cluster up to date. */
-@JsonTypeName("refresh_metadata")
-record RefreshView(UUID cluster) implements NodeCommand {}

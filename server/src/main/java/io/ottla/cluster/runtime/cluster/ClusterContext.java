@@ -1,0 +1,39 @@
+package io.ottla.cluster.runtime.cluster;
+
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.api.SafeMode;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.serving.listener.ServerAddress;
+import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.disk.Disk;
+import io.ottla.state.metadata.RestoreLog;
+import io.ottla.storage.segment.SegmentCache;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+
+/**
+ * The dependencies and settings that a cluster receives from its deployment.
+ *
+ * @param idleTracker tracks the activity of this cluster only
+ * @param controlPlaneTracker shared by all clusters
+ * @param modeFactory creates the cluster's {@link ClusterMode}; called from the cluster's
+ *     constructor, before the cluster is fully initialized
+ */
+public record ClusterContext(
+    Disk disk,
+    ClusterClock clock,
+    BrokerSettings settings,
+    StateBudget stateBudget,
+    SegmentCache segmentCache,
+    DiskReserve reserve,
+    ServerAddress address,
+    MachineIdentity machine,
+    IdleTracker idleTracker,
+    IdleTracker controlPlaneTracker,
+    boolean isMultiNode,
+    PeerQueries peers,
+    Supplier<RestoreLog> restores,
+    SafeMode safeMode,
+    BiFunction<ServingCluster, ClusterComponents, ClusterMode> modeFactory) {}

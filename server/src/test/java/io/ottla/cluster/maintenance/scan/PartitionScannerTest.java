@@ -1,0 +1,506 @@
+package io.ottla.cluster.maintenance.scan;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.cluster.api.LeaderCallException;
+import io.ottla.cluster.api.TestSchemas;
+import io.ottla.state.queue.AbortedRange;
+import io.ottla.state.queue.Backfill;
+import io.ottla.state.queue.FilterHistory;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueState;
+import io.ottla.state.queue.Resend;
+import io.ottla.state.queue.Scan;
+import io.ottla.state.queue.ScanRules;
+import io.ottla.state.queue.ScanView.BlockedKey;
+import io.ottla.state.queue.ScanView.ScanCounts;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class PartitionScannerTest {
+  private static final long LIMIT_BYTES = 20_000;
+
+  private final ScannedPartition partition = new ScannedPartition(LIMIT_BYTES);
+
+  @Test
+  void eventInvolvesOnlyTheQueuesThatItMatches() throws IOException {
+    for (int queue = 1; queue <= 1500; queue++) {
+      partition.open(queue, queue == 7 ? "key == 'a'" : "key == 'b'", false);
+    }
+    partition.scan();
+    partition.signalled.clear();
+
+    partition.publish("nobody");
+    assertThat(partition.planScans(false)).isEmpty();
+    partition.publish("a");
+    List<Scan> scans = partition.planScans(false);
+
+    assertThat(scans).singleElement().satisfies(scan -> assertThat(scan.queues()).hasSize(1));
+    partition.apply(0, scans.getFirst());
+    assertThat(partition.signalled).containsExactly(7L);
+    assertThat(partition.counts(8).scanOrNone().filtered()).isEqualTo(2);
+  }
+
+  @Test
+  void unavailableObjectDelaysOnlyTheQueuesThatNeedIt() throws IOException {
+    partition.open(1, "key == 'new'", false);
+    partition.publish("old", "old", "old");
+    partition.scan();
+    partition.unavailableOffsets.add(1L);
+
+    partition.open(2, "key == 'old'", false);
+    partition.scan();
+    partition.open(3, "key == 'old'", false);
+    partition.publish("new");
+
+    assertThat(partition.drain(1)).containsExactly(3L);
+    assertThat(partition.drain(2)).containsExactly(0L);
+    assertThat(partition.drain(3)).containsExactly(0L);
+    partition.unavailableOffsets.clear();
+    assertThat(partition.drain(2)).containsExactly(1L, 2L);
+  }
+
+  @Test
+  void onlyAFilterOnTheValueWaitsForSchemas() throws IOException {
+    partition.schemas.isPartitioned = true;
+    partition.value = "\0\0\0\0\1";
+    partition.open(1, "key == 'a'", true);
+    partition.publish("a");
+
+    partition.scan();
+    assertThat(partition.take(1, 1)).containsExactly(0L);
+
+    partition.open(2, "value.a == 1", false);
+    partition.publish("a");
+    assertThatThrownBy(partition::scan).isInstanceOf(LeaderCallException.class);
+  }
+
+  @Test
+  void undecodableEventIsNotSkippedBecauseOfItsValue() throws IOException {
+    partition.schemas.committed = TestSchemas.with(partition.schemas.committed, 1, "'int'");
+    partition.value = "\0\0\0\0\2\10paid";
+    partition.open(1, "value == 'paid' && key == 'a'", false);
+    partition.publish("a", "b");
+
+    partition.scan();
+
+    assertThat(partition.counts(1).dead()).isEqualTo(1);
+    assertThat(partition.counts(1).scanOrNone().filtered()).isEqualTo(1);
+  }
+
+  @Test
+  void backfillHasNoEffectIfItIsRepeatedOrTheFilterHasChanged() throws IOException {
+    partition.open(1, "key == 'x'", false);
+    partition.publish("a", "b", "a");
+    partition.scan();
+    partition.open(1, "key == 'a'", false);
+    partition.failOver(false);
+    var backfill = new Backfill("key == 'a'", 3, new Resend(List.of(0L, 2L)));
+
+    partition.apply(1, new Backfill("key != 'x'", 3, new Resend(List.of(0L))));
+    assertThat(partition.drain(1)).isEmpty();
+    partition.apply(1, backfill);
+    assertThat(partition.drain(1)).containsExactly(0L, 2L);
+    partition.apply(1, backfill);
+    assertThat(partition.drain(1)).isEmpty();
+  }
+
+  @Test
+  void forgottenFilterEndsTheBackfillOfItsEvents() throws IOException {
+    for (int change = 0; change < 10; change++) {
+      partition.open(1, "key == 'k" + change + "'", false);
+      partition.publish("a");
+      partition.scan();
+    }
+
+    FilterHistory history = partition.query(1, view -> view.backfillPlan().history());
+
+    assertThat(history.spans()).hasSize(8);
+    assertThat(history.backfillFrom("key == 'a'")).isOne();
+    assertThat(history.currentFrom()).isEqualTo(9);
+  }
+
+  @Test
+  void filterErrorsAreCountedOnceByOverlappingScansAndSurviveAFailover() throws IOException {
+    partition.open(1, "int(key) > 0", false);
+    partition.scan();
+    partition.publish("x", "1", "x");
+    Scan earlier = partition.planScans(true).getFirst();
+    partition.publish("x", "0", "x");
+    Scan later = partition.planScans(true).getFirst();
+
+    for (Scan scan : List.of(earlier, later, earlier, later)) {
+      partition.apply(0, scan);
+    }
+    partition.failOver(false);
+
+    assertThat(partition.counts(1).scanOrNone())
+        .isEqualTo(new ScanCounts(0, 0, 1, 0, 4, 1, true, true));
+  }
+
+  @Test
+  void missingIndexedFieldInvolvesABoundedNumberOfQueues() throws IOException {
+    for (int queue = 1; queue <= 200; queue++) {
+      partition.open(queue, "value.%s == %d".formatted(queue == 7 ? "typo" : "id", queue), false);
+    }
+    partition.scan();
+    partition.value = "{}";
+    partition.publish("a");
+
+    Scan scan = partition.planScans(false).getFirst();
+    partition.apply(0, scan);
+
+    assertThat(scan.queues()).hasSize(51);
+    assertThat(partition.counts(7).filterFails()).isTrue();
+  }
+
+  @Test
+  void everyQueueThatFailsOnAMissingFieldReportsItWithoutAnEntryOfItsOwn() throws IOException {
+    partition.open(1, "has(value.id) && value.id == 1", false);
+    for (int queue = 2; queue <= 200; queue++) {
+      partition.open(queue, "value.id == " + queue, false);
+    }
+    partition.scan();
+    partition.value = "{}";
+
+    for (int event = 1; event <= 12; event++) {
+      partition.publish("a");
+      Scan scan = partition.planScans(false).getFirst();
+      partition.apply(0, scan);
+
+      assertThat(scan.queues()).hasSize(50);
+      assertThat(partition.counts(2).filterFails()).isEqualTo(event >= 10);
+    }
+    assertThat(IntStream.rangeClosed(1, 200).filter(id -> !partition.counts(id).filterFails()))
+        .containsExactly(1);
+
+    partition.value = "{\"id\":0}";
+    partition.publish("a");
+    partition.scan();
+    assertThat(partition.counts(2).filterFails()).isFalse();
+  }
+
+  @Test
+  void jobThatARescanSkippedIsBackfilledOnce() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.publish("a", "a");
+    partition.scan();
+    for (long offset : partition.take(1, 2)) {
+      partition.ack(1, AckType.REJECT, offset);
+    }
+    partition.open(1, "key == 'typo'", false);
+    partition.ack(1, AckType.REDRIVE, 0);
+    partition.ack(1, AckType.REDRIVE, 1);
+    assertThat(partition.drain(1)).isEmpty();
+    partition.open(1, "key != 'b'", false);
+    partition.failOver(false);
+    partition.apply(1, new Resend(List.of(0L)));
+    assertThat(partition.drain(1)).containsExactly(0L);
+    var backfill = new Backfill("key != 'b'", 2, new Resend(List.of()));
+
+    partition.apply(1, backfill);
+    assertThat(partition.drain(1)).containsExactly(1L);
+    partition.apply(1, backfill);
+    assertThat(partition.drain(1)).isEmpty();
+  }
+
+  @Test
+  void longListsAndFiltersThatTestAFieldDoNotHideTheErrorsOfOthers() throws IOException {
+    partition.open(1, "value.id in " + IntStream.range(0, 100).boxed().toList(), false);
+    partition.open(2, "value.id == 1000", false);
+    for (int queue = 3; queue <= 120; queue++) {
+      String test = queue % 2 == 0 ? "has(value.id)" : "'id' in value";
+      partition.open(queue, test + " && value.id == " + queue, false);
+    }
+    partition.scan();
+    partition.value = "{}";
+
+    partition.publish("a");
+    partition.scan();
+
+    assertThat(partition.counts(1).scanOrNone().filterErrors()).isOne();
+    assertThat(partition.counts(2).scanOrNone().filterErrors()).isOne();
+    assertThat(partition.counts(3).scanOrNone().filterErrors()).isZero();
+  }
+
+  @Test
+  void redrivenEventOnWhichTheFilterFailsIsCountedAndStaysADeadLetter() throws IOException {
+    partition.open(1, "key == 'x'", false);
+    partition.publish("x");
+    partition.scan();
+    partition.ack(1, AckType.REJECT, partition.take(1, 1).getFirst());
+    partition.open(1, "int(key) > 0", false);
+
+    partition.ack(1, AckType.REDRIVE, 0);
+    partition.scan();
+
+    assertThat(partition.counts(1).scanOrNone())
+        .isEqualTo(new ScanCounts(0, 0, 0, 0, 1, 0, false, true));
+    assertThat(partition.counts(1).dead()).isOne();
+  }
+
+  @Test
+  void lateScanDoesNotAdvanceAQueueThatAttachedAfterIt() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.scan();
+    partition.open(2, "key == 'b'", false);
+    Scan attach = partition.planScans(true).getFirst();
+    partition.publish("b");
+
+    partition.apply(0, attach);
+    partition.apply(0, new Scan(attach.revision(), Scan.Scope.SHARED, 0, 1, List.of()));
+
+    assertThat(partition.drain(2)).containsExactly(0L);
+  }
+
+  @Test
+  void slowFiltersDelayOnlyTheQueuesOfTheirOwner() throws IOException {
+    ScannedPartition shared = new ScannedPartition(1 << 24);
+    shared.open(1, "key == 'a'", false);
+    shared.owner = 2;
+    for (int queue = 2; queue <= 300; queue++) {
+      shared.open(queue, "key != 'a'", false);
+    }
+    shared.scan();
+    shared.tickNanos = 200_000;
+    shared.publish("b", "a", "a", "a", "b", "a");
+
+    shared.apply(0, shared.planScans(false).getFirst());
+
+    assertThat(shared.take(1, 10)).containsExactly(1L, 2L, 3L, 5L);
+    for (int queue = 2; queue <= 300; queue++) {
+      assertThat(shared.drain(queue)).containsExactly(0L, 4L);
+    }
+  }
+
+  @Test
+  void slowFiltersOfOneOwnerReleaseTheConversionMemoryInBetween() throws IOException {
+    for (int queue = 1; queue <= 5; queue++) {
+      partition.open(queue, "value != 'a'", false);
+    }
+    partition.scan();
+    partition.tickNanos = 100_000_000;
+    partition.value = "b".repeat(70_000);
+    partition.publish("k");
+
+    Scan first = partition.planScans(false).getFirst();
+    partition.apply(0, first);
+
+    assertThat(first.queues()).filteredOn(queue -> !queue.matches().isEmpty()).hasSize(1);
+    for (int queue = 1; queue <= 5; queue++) {
+      assertThat(partition.drain(queue)).containsExactly(0L);
+    }
+  }
+
+  @Test
+  void backlogIsScannedOnlyAsFarAsBusyWorkersNeed() throws IOException {
+    ScannedPartition busy = new ScannedPartition(1 << 24);
+    for (int i = 0; i < 2000; i++) {
+      busy.publish("k" + i);
+    }
+    busy.open(1, "", true);
+    busy.tickNanos = 100_000_000;
+    busy.apply(0, busy.planScans(true).getFirst());
+    busy.tickNanos = 0;
+    assertThat(busy.take(1, 1)).containsExactly(0L);
+
+    busy.scan();
+
+    assertThat(busy.counts(1).ready()).isBetween(100L, 1000L);
+    assertThat(busy.counts(1).scanOrNone().stalledPartitions()).isZero();
+    assertThat(busy.drain(1)).hasSize(1999);
+  }
+
+  @Test
+  void passSkipsTheEventsBetweenAFullQueueAndTheNext() throws IOException {
+    for (int i = 0; i < 2000; i++) {
+      partition.publish("a");
+    }
+    partition.open(1, "", true);
+    partition.apply(
+        2, new QueueCommand.Open(1999, false, QueueState.NEVER, 1, new ScanRules("", true)));
+
+    assertThat(partition.drain(2)).containsExactly(1999L);
+
+    assertThat(partition.readCount).isLessThan(1000);
+  }
+
+  @Test
+  void hotKeyIsReportedStallsOnlyItsQueueAndCanBeCleared() throws IOException {
+    partition.open(1, "", true);
+    partition.open(2, "key == 'other'", true);
+    partition.schedule("hot", partition.nowMs + 60_000);
+    for (int i = 1; i < 2000; i++) {
+      partition.publish("hot");
+    }
+    partition.publish("other");
+
+    assertThat(partition.drain(1)).isEmpty();
+    assertThat(partition.drain(2)).containsExactly(2000L);
+    var counts = partition.counts(1).scanOrNone();
+    List<BlockedKey> keys = partition.query(1, view -> view.scan().orElseThrow().blockedKeys());
+    assertThat(counts.stalledPartitions()).isOne();
+    assertThat(keys).containsExactly(new BlockedKey(0, counts.blocked()));
+
+    partition.apply(1, new QueueCommand.ClearKey(Scan.hashKey(UTF_8.encode("hot"))));
+    partition.failOver(false);
+    partition.publish("hot");
+
+    assertThat(partition.drain(1)).containsExactly(2000L, 2001L);
+    assertThat(partition.counts(1).dead()).isEqualTo(2000);
+  }
+
+  @Test
+  void clearedKeysStayWithinTheLimit() throws IOException {
+    partition.publish("unscanned");
+
+    for (int queue = 1; queue <= 10; queue++) {
+      partition.open(queue, "", true);
+      for (long keyHash = 1; keyHash <= 100; keyHash++) {
+        partition.apply(queue, new QueueCommand.ClearKey(keyHash));
+      }
+    }
+
+    assertThat(partition.heapBytes()).isLessThan(LIMIT_BYTES);
+  }
+
+  @Test
+  void queuesWithoutWorkersLeaveSpaceForOthersAndLoseNothing() throws IOException {
+    for (int queue = 1; queue <= 4; queue++) {
+      partition.open(queue, "key == 'idle'", false);
+    }
+    partition.open(5, "key != 'idle'", true);
+    for (int i = 0; i < 600; i++) {
+      partition.publish("idle");
+    }
+    partition.schedule("late", partition.nowMs + 60_000);
+    partition.publish("late", "late", "now");
+
+    assertThat(partition.drain(5)).containsExactly(603L);
+    assertThat(partition.counts(1).scanOrNone().unscanned()).isPositive();
+    assertThat(partition.counts(1).scanOrNone().stalledPartitions()).isZero();
+    assertThat(partition.drain(1)).hasSize(600).isSorted();
+  }
+
+  @Test
+  void everyQueueGetsItsEventEvenIfTogetherTheyExceedTheLimit() throws IOException {
+    for (int queue = 1; queue <= 200; queue++) {
+      partition.open(queue, "key == 'a'", false);
+    }
+    partition.publish("a", "a");
+
+    for (int queue = 1; queue <= 200; queue++) {
+      assertThat(partition.drain(queue)).containsExactly(0L, 1L);
+    }
+  }
+
+  @Test
+  void oversizedBatchIsDeadLetteredAndTheScanContinues() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.publish("a", "a", "a");
+    partition.oversizedOffsets.add(1L);
+
+    assertThat(partition.drain(1)).containsExactly(0L, 2L);
+    assertThat(partition.ack(1, AckType.REDRIVE, 1)).isTrue();
+  }
+
+  @Test
+  void repairedEventIsRedrivenOnlyToTheQueuesThatItMatches() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.open(2, "key == 'b'", false);
+    partition.publish("a", "b");
+    partition.corruptOffsets.add(0L);
+    assertThat(partition.drain(2)).containsExactly(1L);
+
+    partition.corruptOffsets.clear();
+    assertThat(partition.ack(1, AckType.REDRIVE, 0)).isTrue();
+    assertThat(partition.ack(2, AckType.REDRIVE, 0)).isTrue();
+
+    assertThat(partition.drain(1)).containsExactly(0L);
+    assertThat(partition.drain(2)).isEmpty();
+  }
+
+  @Test
+  void scheduledEventsSurviveAddingAndRemovingAFilter() throws IOException {
+    partition.open(1, "", false);
+    partition.schedule("a", partition.nowMs + 60_000);
+    partition.schedule("b", partition.nowMs + 60_000);
+    assertThat(partition.drain(1)).isEmpty();
+
+    partition.open(1, "key == 'a'", false);
+    partition.publish("b");
+    assertThat(partition.drain(1)).isEmpty();
+    partition.open(1, "", false);
+    partition.publish("b");
+    assertThat(partition.drain(1)).containsExactly(3L);
+
+    partition.nowMs += 60_000;
+    assertThat(partition.drain(1)).containsExactly(0L);
+  }
+
+  @Test
+  void dueEventIsNotStarvedByNewerEvents() throws IOException {
+    partition.open(1, "", true);
+    partition.schedule("a", partition.nowMs + 1000);
+    partition.scan();
+
+    partition.nowMs += 60_000;
+    partition.publish("b");
+    partition.scan();
+
+    assertThat(partition.take(1, 1)).containsExactly(0L);
+  }
+
+  @Test
+  void higherLimitEndsAStallWithoutAFurtherEntry() throws IOException {
+    partition.open(1, "", true);
+    for (int i = 0; i < 500; i++) {
+      partition.schedule("k" + i, partition.nowMs + 60_000);
+    }
+    partition.publish("now");
+    assertThat(partition.drain(1)).isEmpty();
+
+    partition.setLimit(100 * LIMIT_BYTES);
+    partition.scan();
+
+    assertThat(partition.counts(1).ready()).isOne();
+  }
+
+  @Test
+  void abortedRangesAreAppliedOnlyToQueuesThatHaveNotPassedThem() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.publish("a", "aborted");
+    partition.scan();
+    partition.ack(1, AckType.REJECT, partition.take(1, 1).getFirst());
+    partition.open(2, "key == 'a'", false);
+
+    partition.trimAborted(new AbortedRange(1, 2));
+    assertThat(partition.counts(1).dead()).isOne();
+    partition.trim(2);
+
+    assertThat(partition.counts(1).expired()).isOne();
+    assertThat(partition.counts(2).expired()).isOne();
+    assertThat(partition.counts(2).aborted()).isOne();
+  }
+
+  @Test
+  void newDueTimeIsForgottenWhenItsJobIsFilteredOut() throws IOException {
+    partition.open(1, "key == 'a'", false);
+    partition.publish("a");
+    assertThat(partition.drain(1)).containsExactly(0L);
+    partition.apply(1, new Resend(List.of(0L)));
+    partition.apply(1, new QueueCommand.ChangeJob(0, partition.nowMs + 60_000, 0));
+    partition.open(1, "key == 'b'", false);
+    partition.scan();
+
+    partition.open(1, "key == 'a'", false);
+    partition.apply(1, new Resend(List.of(0L)));
+
+    assertThat(partition.drain(1)).containsExactly(0L);
+  }
+}

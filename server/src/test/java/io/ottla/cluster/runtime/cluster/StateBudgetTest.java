@@ -1,0 +1,187 @@
+package io.ottla.cluster.runtime.cluster;
+
+import static io.ottla.platform.memory.TestBudgets.withPartitionReplicas;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.state.limit.FairShare;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateLimits;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.producer.KafkaProducerStates;
+import io.ottla.state.producer.SequenceWindow;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class StateBudgetTest {
+  private static final Path DOCS = Path.of("../docs");
+  private static final MemoryBudget DEFAULT = MemoryBudget.ofHeap(512L << 20);
+  private static final StateBudget.Load ONE_CLUSTER = new StateBudget.Load(1, 3, 9);
+
+  @ParameterizedTest
+  @CsvSource({
+    "256, 1, 3, 9",
+    "512, 1, 3, 9",
+    "512, 3, 9, 27",
+    "512, 9, 9, 9",
+    "512, 1, 3, 3",
+    "4096, 1, 3, 9",
+    "4096, 3, 9, 27"
+  })
+  void limitsOfAllReplicasFitTheBudget(long heapMib, int clusters, int groups, int replicas) {
+    MemoryBudget budget = MemoryBudget.ofHeap(heapMib << 20);
+
+    StateLimits limits =
+        new StateBudget(budget)
+            .limitsFor(groups / clusters, new StateBudget.Load(clusters, groups, replicas));
+
+    long replicaBytes =
+        StateKind.inScope(StateKind.Scope.DATA_GROUP).stream().mapToLong(limits::of).sum();
+    long sharedBytes = limits.of(StateKind.TRANSACTION_OUTBOX);
+    assertThat(replicas * (replicaBytes - sharedBytes) + groups * sharedBytes)
+        .isLessThanOrEqualTo(budget.stateBytesFor(groups));
+    assertThat(clusters * limits.of(StateKind.PARTITIONS) * replicas / groups)
+        .isLessThanOrEqualTo(budget.partitionReplicas());
+  }
+
+  @Test
+  void defaultHeapHoldsThreeDeploymentsOfFortyKafkaProducersOnTwoHundredPartitions() {
+    StateLimits limits = new StateBudget(MemoryBudget.ofHeap(512L << 20)).limitsOfNewCluster(3);
+    long bytesPerGroup = 3L * 40 * Math.ceilDiv(200, 3) * KafkaProducerStates.BYTES_PER_PRODUCER;
+
+    assertThat(limits.check(StateKind.KAFKA_PRODUCER_STATE, "owner", 0, 0, bytesPerGroup))
+        .isEmpty();
+  }
+
+  @Test
+  void documentedHeapFitsTenThousandFilteredQueuesOnThreePartitions() {
+    // The serial collector does not report one survivor space as part of a heap of 1 GiB.
+    StateLimits limits = new StateBudget(MemoryBudget.ofHeap(989L << 20)).limitsFor(3, ONE_CLUSTER);
+
+    assertThat(limits.check(StateKind.QUEUES, "owner", 0, 0, 2 * 10_000)).isEmpty();
+    assertThat(limits.check(StateKind.QUEUE_PARTITIONS, "owner", 0, 0, 2 * 30_000)).isEmpty();
+  }
+
+  @Test
+  void documentedHeapFitsThousandProducersInHundredPartitions() {
+    StateLimits limits =
+        new StateBudget(MemoryBudget.ofHeap(2560L << 20)).limitsFor(3, ONE_CLUSTER);
+    long groupBytes = 1_000L * Math.ceilDiv(100, 3) * SequenceWindow.MIN_BYTES;
+
+    assertThat(limits.check(StateKind.HTTP_PRODUCER_STATE, "owner", 0, 0, groupBytes)).isEmpty();
+  }
+
+  @Test
+  void nodeOffersOnlyTheBrokersThatLeaveSpaceForItsState(@TempDir Path data) throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 1);
+      StateBudget budget = new StateBudget(withPartitionReplicas(DEFAULT, 20));
+      budget.add(deployment.deployment().resolveCluster(Optional.of("c1")));
+      assertThat(budget.maxBrokersForState(3)).isEqualTo(3);
+
+      deployment.createTopic("t", 3);
+
+      // Four partitions fit into a quarter of the budget, but not into a seventh.
+      assertThat(budget.maxBrokersForState(3)).isOne();
+    }
+  }
+
+  @Test
+  void smallestNodeSetsTheLimitsEvenWhileItIsUnreachable() {
+    StateLimits small = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER);
+    StateLimits large = new StateBudget(MemoryBudget.ofHeap(2L << 30)).limitsFor(3, ONE_CLUSTER);
+
+    assertThat(StateBudget.combine(large, List.of(Optional.of(large), Optional.of(small))))
+        .isEqualTo(small);
+    assertThat(StateBudget.combine(small, List.of(Optional.of(large), Optional.empty())))
+        .isEqualTo(small);
+    assertThat(StateBudget.combine(large, List.of(Optional.of(small), Optional.empty())))
+        .isEqualTo(small);
+    assertThat(StateBudget.combine(small, List.of(Optional.of(large), Optional.of(large))))
+        .isEqualTo(large);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void guideListsDefaultLimitAndErrorOfEveryKind(StateKind kind) throws IOException {
+    long limit = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER).of(kind);
+    String amount =
+        kind.unit() == StateKind.Unit.BYTES
+            ? String.format(Locale.ROOT, "%.1f MiB", limit / 1048576.0)
+            : String.format(Locale.ROOT, "%,d", limit);
+
+    assertThat(Files.readAllLines(DOCS.resolve("limits.md")))
+        .filteredOn(line -> line.startsWith("| `" + kind.publicName() + "` |"))
+        .singleElement()
+        .asString()
+        .contains(amount)
+        .containsAnyOf("evicted", kind.errorCode().name().toLowerCase(Locale.ROOT));
+  }
+
+  @Test
+  void documentedDeduplicationWindowsFollowFromTheDefaultLimits() throws IOException {
+    StateLimits limits = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER);
+    long idBytes = limits.of(StateKind.EVENT_IDS);
+    long keyBytes = limits.of(StateKind.IDEMPOTENCY_KEYS);
+
+    assertThat(Files.readAllLines(DOCS.resolve("http.md")))
+        .contains(
+            windowRow("event ids", idBytes, idBytes),
+            windowRow("keys of transactions", keyBytes, keyBytes - keyBytes / 16));
+    assertThat(Files.readString(DOCS.resolve("../README.md")))
+        .contains(
+            "%s at 10 events a second, %s at 100, and %s at 1,000"
+                .formatted(window(idBytes, 10), window(idBytes, 100), window(idBytes, 1_000))
+                .replace(" h ", " hours ")
+                .replace(" min ", " minutes "));
+  }
+
+  /**
+   * Returns the manual's row for a holder that uses three data groups evenly. {@code
+   * EventIdTrackerTest} shows that the state machine reaches such windows and rates.
+   *
+   * @param admittedBytes the part of the limit from which the holder gets its share
+   */
+  private static String windowRow(String name, long limitBytes, long admittedBytes) {
+    long shareIds = 3 * FairShare.available(0, 0, admittedBytes) / IdWindow.HEAP_BYTES_PER_ID;
+    long maxRate = shareIds / (TopicConfig.DEFAULT_MIN_ID_WINDOW_MS / 1000 + 1) / 10 * 10;
+    return IntStream.of(10, 100, 1_000)
+        .mapToObj(rate -> rate > maxRate ? "rejected" : window(limitBytes, rate))
+        .collect(
+            Collectors.joining(
+                " | ", "| " + name + " | ", String.format(Locale.ROOT, " | %,d |", maxRate)));
+  }
+
+  /** Returns the window just after an eviction, which leaves at least 7/8 of the ids. */
+  private static String window(long limitBytes, int idsPerSecond) {
+    long seconds = 3 * limitBytes / IdWindow.HEAP_BYTES_PER_ID * 7 / 8 / idsPerSecond;
+    long minutes = Math.max(seconds, TopicConfig.DEFAULT_MIN_ID_WINDOW_MS / 1000) / 60;
+    return minutes < 60 ? minutes + " min" : minutes / 60 + " h";
+  }
+
+  @Test
+  void alertCoversEveryKindThatIsNotRoutinelyFull() throws IOException {
+    String excluded =
+        Stream.of(StateKind.values())
+            .filter(StateKind::evicts)
+            .map(StateKind::publicName)
+            .collect(Collectors.joining("|"));
+
+    assertThat(Files.readString(DOCS.resolve("monitoring/alerts.yml")))
+        .contains("ottla_state_used_bytes{kind!~\"" + excluded + "\"}");
+  }
+}
