@@ -2,7 +2,6 @@ package io.ottla.kafka.wire;
 
 import java.util.Optional;
 import java.util.function.Supplier;
-import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -35,18 +34,17 @@ public final class ErrorResponses {
       return Optional.empty();
     }
     return build(
-        error,
         () -> {
           ByteBufferAccessor in = new ByteBufferAccessor(request.bytes().duplicate().rewind());
           FrameHeader.of(request.bytes()).readClientId(key, in);
-          return AbstractRequest.parseRequest(key, version, in).request;
+          return responseTo(key, version, in, error);
         });
   }
 
   /** Like {@link #forRequest}, for one part of a large Produce request. */
   public static Optional<AbstractResponse> forPart(
       ProduceRequestData part, short version, Errors error) {
-    return build(error, () -> new ProduceRequest(part, version));
+    return build(() -> new ProduceRequest(part, version).getErrorResponse(error.exception()));
   }
 
   /**
@@ -54,23 +52,31 @@ public final class ErrorResponses {
    * Returns empty if this version of the API has only errors per item.
    */
   public static Optional<AbstractResponse> withoutItems(ApiKeys key, short version, Errors error) {
-    try {
-      var emptyRequest = MessageUtil.toByteBufferAccessor(key.messageType.newRequest(), version);
-      return build(error, () -> AbstractRequest.parseRequest(key, version, emptyRequest).request)
-          // Serializing drops the error if the version has no field for it.
-          .map(response -> MessageUtil.toByteBufferAccessor(response.data(), version))
-          .map(bytes -> AbstractResponse.parseResponse(key, bytes, version))
-          .filter(response -> response.errorCounts().containsKey(error));
-    } catch (UnsupportedVersionException e) {
-      return Optional.empty();
-    }
+    return build(
+            () -> {
+              var emptyRequest =
+                  MessageUtil.toByteBufferAccessor(key.messageType.newRequest(), version);
+              AbstractResponse response = responseTo(key, version, emptyRequest, error);
+              // Serializing drops the error if the version has no field for it.
+              var bytes = MessageUtil.toByteBufferAccessor(response.data(), version);
+              return AbstractResponse.parseResponse(key, bytes, version);
+            })
+        .filter(response -> response.errorCounts().containsKey(error));
   }
 
-  private static Optional<AbstractResponse> build(Errors error, Supplier<AbstractRequest> request) {
+  private static AbstractResponse responseTo(
+      ApiKeys key, short version, ByteBufferAccessor request, Errors error) {
+    return AbstractRequest.parseRequest(key, version, request)
+        .request
+        .getErrorResponse(error.exception());
+  }
+
+  private static Optional<AbstractResponse> build(Supplier<AbstractResponse> response) {
     try {
-      return Optional.ofNullable(request.get().getErrorResponse(error.exception()));
+      return Optional.ofNullable(response.get());
     } catch (RuntimeException e) {
-      // The library has no response for some requests that it can parse, such as null records.
+      // The library has no response for some requests that it can parse, such as null records,
+      // and rejects the fields that a version lacks.
       return Optional.empty();
     }
   }
