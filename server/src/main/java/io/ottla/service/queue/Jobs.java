@@ -337,6 +337,7 @@ public final class Jobs {
       List<UnreadableJobs> unreadable) {
     List<String> positions = selected.in(queue).stream().map(Position::describe).toList();
     var audit = queue.beginAudit(action.operation()).with("jobs", positions);
+    boolean isDiscard = action.equals(JobAction.discard());
     long settled = 0;
     try {
       for (QueuePartition partition : queue.partitions()) {
@@ -347,11 +348,11 @@ public final class Jobs {
         settled += acks.isEmpty() ? 0 : partition.ack(acks).settledEvents();
       }
     } catch (ServiceException e) {
-      throw audit.reject(e.error());
-    }
-    boolean isDiscard = action.equals(JobAction.discard());
-    if (isDiscard) {
-      QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", settled);
+      throw (settled > 0 ? audit.with("count", settled) : audit).reject(e.error());
+    } finally {
+      if (isDiscard) {
+        QueueLosses.logDiscarded(queue.cluster(), queue.queue(), "discard", settled);
+      }
     }
     audit.with("count", settled).succeed();
     long skipped = positions.size() - settled;
