@@ -83,9 +83,11 @@ final class TopicSettingOptions {
       names = "--min-id-window",
       paramLabel = "DURATION",
       converter = QuantityConverter.Millis.class,
-      description =
-          "Time for which a retry with the same event id is always recognized, from 1s to 24h."
-              + " Default for a new topic: 2m.")
+      description = {
+        "Time for which a retry with the same event id is always recognized, from 1s to 24h."
+            + " Default for a new topic: 2m.",
+        "Stability: experimental."
+      })
   private @Nullable Long minIdWindowMs;
 
   @Option(

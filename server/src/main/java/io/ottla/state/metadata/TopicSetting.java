@@ -164,7 +164,7 @@ public enum TopicSetting {
       Origin.OTTLA),
   MIN_ID_WINDOW_MS(
       "min.id.window.ms",
-      STABLE,
+      EXPERIMENTAL,
       APPLIED,
       TopicConfig.DEFAULT_MIN_ID_WINDOW_MS,
       intBetween(TopicConfig.MIN_ID_WINDOW_LOWER_BOUND_MS, TopicConfig.MAX_ID_WINDOW_MS),

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("merge")
 class ProducerStateEvictionTest {
   private static final MemoryBudget MEMORY =
-      withStateBytes(withBrokers(MemoryBudget.ofHeap(1L << 30), 1), 60_000);
+      withStateBytes(withBrokers(MemoryBudget.ofHeap(1L << 30), 1), 80_000);
   private static final Owner OTHER = new Owner("token:other");
 
   @TempDir private Path data;

@@ -170,6 +170,7 @@ class MinIdWindowTest {
     Api.Response rejection = repeatUntilRejected(keysOfOneCoordinator.size(), commit);
 
     assertThat(commit.apply(0).json().path("repeated").asBoolean()).isTrue();
+    assertThat(rejection.json().get("may_be_appended").asBoolean()).isFalse();
     assertThat(rejection.problem(429, "too_many_ids").get("detail").asString())
         .contains("idempotency_keys", "min_id_window_ms");
     post("/transaction", transaction).ok(201);

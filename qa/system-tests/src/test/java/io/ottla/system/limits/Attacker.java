@@ -175,7 +175,7 @@ final class Attacker implements AutoCloseable {
       case PENDING_OFFSETS -> attackOnPendingOffsets();
       case TRANSACTION_OUTBOX ->
           new Attack(_ -> commitLargeTransaction(), 3).rejectedWith("too_many_transactions");
-      case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 1024).rejectedWith("too_many_ids");
+      case IDEMPOTENCY_KEYS -> new Attack(this::commitWithKey, 3072).rejectedWith("too_many_ids");
       case WEBHOOK_ATTEMPTS -> new Attack(attemptLogs::grow, 1);
       case SEGMENTS ->
           new Attack(_ -> fillSegments(), 1)

@@ -99,7 +99,7 @@ public final class StateBudget {
             case ERASURES -> budget.erasureBytes() / clusterCount;
             case SEGMENTS -> segmentBytes;
             // With the outbox, the percentages of the rest add up to 100.
-            case HTTP_PRODUCER_STATE -> 17 * percentBytes;
+            case HTTP_PRODUCER_STATE -> 13 * percentBytes;
             case KAFKA_PRODUCER_STATE -> 8 * percentBytes;
             case EVENT_IDS -> 12 * percentBytes;
             case CONSUMER_GROUPS -> 12 * percentBytes;
@@ -110,7 +110,7 @@ public final class StateBudget {
             case OPEN_TRANSACTIONS -> 2 * percentBytes;
             case PENDING_OFFSETS -> 3 * percentBytes;
             case TRANSACTION_OUTBOX -> outboxBytes;
-            case IDEMPOTENCY_KEYS -> 2 * percentBytes;
+            case IDEMPOTENCY_KEYS -> 6 * percentBytes;
             case WEBHOOK_ATTEMPTS -> 4 * percentBytes;
           };
       limits.put(

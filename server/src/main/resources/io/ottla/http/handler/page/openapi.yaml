@@ -7004,6 +7004,7 @@ components:
         force: {description: 'Proceed even if a lower retention is about to delete unfinished jobs or dead letters. Default: `false`.', type: boolean}
 
     MinIdWindow:
+      x-stability: experimental
       description: |
         The minimum deduplication window in milliseconds. An event's id, or the `Idempotency-Key` of a transaction that publishes to the
         topic, is never evicted within it. New ids get `429 too_many_ids` instead. A new topic has 120000.
@@ -7091,6 +7092,7 @@ components:
           type: string
         min_id_window_ms: {$ref: '#/components/schemas/MinIdWindow'}
         id_window_ms:
+          x-stability: experimental
           description: |
             The current deduplication window in milliseconds, which is the shortest of the partitions. Only `GET /topic/{name}` reports it,
             and only while all partitions have a leader.
@@ -7388,6 +7390,7 @@ components:
       maxLength: 256
 
     IdWindow:
+      x-stability: experimental
       description: 'With ids: the current deduplication window in milliseconds. It is 24 hours, or less if memory is short; see `min_id_window_ms`.'
       type: integer
       format: int64
@@ -8006,7 +8009,11 @@ components:
         committed: {type: boolean}
         count: {description: The number of events, type: integer}
         repeated: {description: Present if an earlier request committed the same transaction, type: boolean}
-        id_window_ms: {description: 'With an `Idempotency-Key`: the age up to which keys are retained', type: integer, format: int64}
+        id_window_ms:
+          x-stability: experimental
+          description: 'With an `Idempotency-Key`: the age up to which keys are retained'
+          type: integer
+          format: int64
         group: {type: string}
         offsets: {description: The offsets committed by this request, type: array, items: {$ref: '#/components/schemas/PartitionOffset'}}
 

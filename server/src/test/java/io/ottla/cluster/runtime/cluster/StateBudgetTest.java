@@ -79,7 +79,7 @@ class StateBudgetTest {
   @Test
   void documentedHeapFitsThousandProducersInHundredPartitions() {
     StateLimits limits =
-        new StateBudget(MemoryBudget.ofHeap(2560L << 20)).limitsFor(3, ONE_CLUSTER);
+        new StateBudget(MemoryBudget.ofHeap(3584L << 20)).limitsFor(3, ONE_CLUSTER);
     long groupBytes = 1_000L * Math.ceilDiv(100, 3) * SequenceWindow.MIN_BYTES;
 
     assertThat(limits.check(StateKind.HTTP_PRODUCER_STATE, "owner", 0, 0, groupBytes)).isEmpty();
