@@ -36,12 +36,14 @@ export function schedule(delayMs: number, signal: AbortSignal | undefined, actio
 /** The time by which the requests of a call must end. It is unlimited until it is started, and has no timer of its own. */
 export class Deadline {
   #durationMs = Infinity;
+  #startMs = Infinity;
   #endsAtMs = Infinity;
   readonly #onStart = new Set<() => void>();
 
   /** @param fromMs the value of `performance.now()` from which the duration counts */
   start(durationMs: number, fromMs = performance.now()): this {
     this.#durationMs = durationMs;
+    this.#startMs = fromMs;
     this.#endsAtMs = fromMs + durationMs;
     this.#onStart.forEach((action) => action());
     return this;
@@ -49,6 +51,10 @@ export class Deadline {
 
   get durationMs(): number {
     return this.#durationMs;
+  }
+
+  get startMs(): number {
+    return this.#startMs;
   }
 
   get remainingMs(): number {

@@ -55,6 +55,8 @@ export class Producer {
   #cancelLinger: Cancel | undefined;
   #partitionCount = 1;
   #partitionCountExpiresAtMs = -Infinity;
+  /** When the limit on ids last delayed a batch. The deadline of the events behind that batch starts no earlier. */
+  #idLimitAtMs = -Infinity;
 
   /** Use `Ottla.producer` to create a producer. @internal */
   constructor(transport: Transport, topic: string, options: ProducerOptions, { logsFailures = true } = {}) {
@@ -123,12 +125,17 @@ export class Producer {
   async #sendBatch(lane: Lane<PendingEvent>): Promise<void> {
     const batch = lane.inFlight;
     const dueAtMs = Math.min(performance.now(), batch.at(-1)!.queuedAtMs + this.#limits.lingerMs);
-    const call = this.#transport.call({ signal: this.#signal }, dueAtMs);
-    await this.#deliver(batch, call).catch((error) => batch.forEach((event) => this.#fail(event, error)));
+    await this.#deliver(batch, dueAtMs).catch((error) => batch.forEach((event) => this.#fail(event, error)));
     for (const event of batch) this.#bufferedBytes -= event.sizeBytes;
-    if (this.#lanes.hasBacklog && !this.#hasPartitionCount()) await this.#fetchPartitionCount(call);
+    if (this.#lanes.hasBacklog && !this.#hasPartitionCount()) await this.#fetchPartitionCount(this.#startCall(batch, dueAtMs));
     lane.inFlight = [];
     this.#sendDueBatches();
+  }
+
+  /** The server recognizes a retry only for a limited time, so the deadline of an event that may be appended never moves. */
+  #startCall(batch: PendingEvent[], startMs: number): Call {
+    const mayBeAppended = batch.some((event) => event.mayBeAppended);
+    return this.#transport.call({ signal: this.#signal }, mayBeAppended ? startMs : Math.max(startMs, this.#idLimitAtMs));
   }
 
   #fail(event: PendingEvent, error: unknown): void {
@@ -162,10 +169,14 @@ export class Producer {
    *
    * A request has either a sequence or an id for every event. Invariant: an event gets a generated id only if no attempt may have
    * appended it, and keeps that id.
+   *
+   * @param startMs the value of `performance.now()` from which the deadline counts
    */
-  async #deliver(batch: PendingEvent[], call: Call): Promise<void> {
+  async #deliver(batch: PendingEvent[], startMs: number): Promise<void> {
+    if (batch.length === 0) return;
     // The parts of a split batch may still exceed the size that their predecessors have found.
-    if (batch.length > 1 && sizeOf(batch) > this.#limits.batchBytes) return this.#deliverHalves(batch, call);
+    if (batch.length > 1 && sizeOf(batch) > this.#limits.batchBytes) return this.#deliverHalves(batch, startMs);
+    const call = this.#startCall(batch, startMs);
     const failed = batch.some((event) => event.hasId)
       ? await this.#postWithIds(batch, call)
       : await withSequence(this.#topic, (sequence) => this.#postWithRetries(batch, call, sequence));
@@ -179,18 +190,21 @@ export class Producer {
     if (rejection?.code === 'partition_out_of_range' && events.some((event) => event.chosenPartition !== undefined)) {
       // The topic may have been re-created with fewer partitions.
       for (const event of events) event.chosenPartition = undefined;
-      await this.#deliver(events, call);
+      await this.#deliver(events, call.deadline.startMs);
     } else if (events.length > 1 && [400, 413, 422].includes(rejection?.status ?? 0)) {
       // One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
-      await this.#deliverHalves(events, call);
+      await this.#deliverHalves(events, call.deadline.startMs);
+    } else if (batch.length > 1 && isAtIdLimit(failed)) {
+      // A large batch may never fit, so only a single event waits.
+      await this.#deliverHalves(events, call.deadline.startMs);
     } else {
       failed.forEach((error, event) => this.#fail(event, copyError(error, { may_be_appended: event.mayBeAppended })));
     }
   }
 
-  async #deliverHalves(batch: PendingEvent[], call: Call): Promise<void> {
-    await this.#deliver(batch.slice(0, batch.length >> 1), call);
-    await this.#deliver(batch.slice(batch.length >> 1), call);
+  async #deliverHalves(batch: PendingEvent[], startMs: number): Promise<void> {
+    await this.#deliver(batch.slice(0, batch.length >> 1), startMs);
+    await this.#deliver(batch.slice(batch.length >> 1), startMs);
   }
 
   #postWithIds(batch: PendingEvent[], call: Call): Promise<Failures> {
@@ -203,12 +217,16 @@ export class Producer {
 
   /** Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has only the failed events. */
   async #postWithRetries(batch: PendingEvent[], call: Call, sequence?: Sequence): Promise<Failures> {
+    const canSplit = batch.length > 1;
     let failed: Failures = new Map();
     const attempt = async (send: Send) => {
+      const wasAtIdLimit = isAtIdLimit(failed);
       failed = await this.#post(send, batch, sequence);
+      if (wasAtIdLimit || isAtIdLimit(failed)) this.#idLimitAtMs = performance.now();
       if (!sequence) batch = [...failed.keys()];
       const error = [...failed.values()].find((each) => each.retriable);
-      if (error && !(sequence && isSequenceRefused(failed))) throw error;
+      if (!error || (sequence && isSequenceRefused(failed)) || (canSplit && isAtIdLimit(failed))) return;
+      throw copyError(error, { may_be_appended: batch.some((event) => event.mayBeAppended) });
     };
     try {
       await this.#transport.retry(attempt, call);
@@ -248,6 +266,10 @@ export class Producer {
 function isSequenceRefused(failed: Failures): boolean {
   const isFull = [...failed.values()].some((error) => error.code === 'too_many_producers');
   return isFull && [...failed.keys()].every((event) => !event.mayBeAppended);
+}
+
+function isAtIdLimit(failed: Failures): boolean {
+  return [...failed.values()].some((error) => error.code === 'too_many_ids');
 }
 
 /** An event above its topic's limit says nothing about the size of requests. */

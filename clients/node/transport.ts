@@ -11,7 +11,10 @@ export interface Options {
   token?: string | TokenSupplier;
   /** Default: the cluster that had the topic first, or else the default cluster. */
   cluster?: string;
-  /** The deadline of a call, including its retries, in milliseconds. Default: 120,000. Streams, consumers and workers have none. */
+  /**
+   * The deadline of a call, including its retries, in milliseconds. Default: 120,000. Streams, consumers and workers have none. It starts
+   * again after `too_many_ids` or `too_many_producers`, unless an attempt may have stored the events.
+   */
   timeoutMs?: number;
   /** Receives warnings about retried requests, failed sends and jobs, and lost leases. Default: `console.warn`. */
   warn?: (message: string) => void;
@@ -35,6 +38,9 @@ export type Send = <T>(request: Request) => Promise<T>;
 type Visit = { retryAtMs: number; cause?: string };
 
 const MAX_ATTEMPT_MS = 30_000;
+
+/** The codes of the limits that free their space as time passes. */
+const TRANSIENT_LIMITS = ['too_many_ids', 'too_many_producers'];
 
 /** Sends requests to one of several equivalent nodes, and switches to the next after a retriable error. See docs/internals/retries.md. */
 export class Transport {
@@ -82,7 +88,7 @@ export class Transport {
 
   /**
    * Repeats `attempt` after retriable errors, until the deadline. The final error's `mayBeAppended` covers all attempts. This is the only
-   * retry loop of the library.
+   * retry loop of the library. The deadline starts again after a wait at a transient limit, unless an attempt may have taken effect.
    */
   async retry<T>(attempt: (send: Send) => Promise<T>, call: Call): Promise<T> {
     const { deadline, signal } = call;
@@ -101,10 +107,13 @@ export class Transport {
         // An earlier error says more than an attempt that the deadline has cut short.
         if (!lastError || error.code !== 'no_response' || deadline.remainingMs > 0) lastError = error;
       }
-      if (lastError.retriable && deadline.remainingMs > 0) {
+      const waitsAtLimit = !mayBeAppended && TRANSIENT_LIMITS.includes(lastError.code);
+      if (lastError.retriable && (waitsAtLimit || deadline.remainingMs > 0)) {
         this.#logIfNew(lastError, visit);
         const retryAtMs = visits.get(this.#endpoints[0])?.retryAtMs ?? 0;
-        await sleep(Math.max(backoffMs(failures), retryAtMs - performance.now()), call);
+        const delayMs = Math.max(backoffMs(failures), retryAtMs - performance.now());
+        await sleep(delayMs, waitsAtLimit ? { deadline: new Deadline(), signal } : call);
+        if (waitsAtLimit) deadline.start(deadline.durationMs);
       }
       signal?.throwIfAborted();
       if (!lastError.retriable || deadline.remainingMs <= 0) throw copyError(lastError, { may_be_appended: mayBeAppended });

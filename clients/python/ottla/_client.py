@@ -42,6 +42,7 @@ class Ottla:
         tls: The TLS context. By default, the system's CA certificates are trusted.
         cluster: Default: the cluster that had the topic first, or else the default cluster.
         timeout: The seconds after which a call fails, including its retries. Streams, consumers and workers retry indefinitely.
+            It starts again after `too_many_ids` or `too_many_producers`, unless an attempt may have stored the events.
         trace_context: Returns the W3C headers of the application's active span, for published events. By default, they get the context
             of the event being handled.
 

@@ -47,6 +47,10 @@ def _is_sequence_refused(failed: Mapping[PendingEvent, OttlaError]) -> bool:
     return is_full and not any(event.may_be_appended for event in failed)
 
 
+def _is_at_id_limit(failed: Mapping[PendingEvent, OttlaError]) -> bool:
+    return any(error.code == "too_many_ids" for error in failed.values())
+
+
 async def publish(transport: Transport, topic: str, event: PendingEvent) -> Receipt:
     """See `Ottla.publish`. Runs on the I/O loop."""
     await Sender(transport, topic).deliver([event], time.monotonic() + transport.timeout)
@@ -65,6 +69,8 @@ class Sender:
         self._path = transport.path("events", topic=topic)
         #: Half the size of the smallest batch that was rejected as too large.
         self.max_batch_bytes = math.inf
+        # When the limit on ids last delayed a batch. The timeout of the events behind that batch starts no earlier.
+        self._id_limit_at = -math.inf
 
     async def deliver(self, batch: Sequence[PendingEvent], deadline: float, on_retry: Callable[[], object] = lambda: None) -> None:
         """Sends a batch with retries until a `time.monotonic` value, and sets the result of each event.
@@ -75,6 +81,11 @@ class Sender:
         Args:
             on_retry: Is called before each wait, when some events may already have a result.
         """
+        if not batch:
+            return
+        # The server recognizes a retry only for a limited time, so the deadline of an event that may be appended never moves.
+        if not any(event.may_be_appended for event in batch):
+            deadline = max(deadline, self._id_limit_at + self._transport.timeout)
         call = Call(self._transport, deadline - time.monotonic())
         if any(event.has_id for event in batch):
             failed = await self._post_with_ids(batch, call, on_retry)
@@ -89,17 +100,23 @@ class Sender:
             # The topic may have been re-created with fewer partitions.
             for event in events:
                 event.chosen_partition = None
-            await self.deliver(events, deadline, on_retry)
+            await self.deliver(events, call.deadline, on_retry)
         elif rejection and rejection.status in (400, 413, 422) and len(events) > 1:
             if rejection.status == 413 and rejection.code != "record_too_large":
                 self.max_batch_bytes = min(self.max_batch_bytes, sum(event.size_bytes for event in events) / 2)
             # One invalid event also fails the valid events of its batch. Bisecting isolates it while preserving order.
-            await self.deliver(events[: len(events) // 2], deadline, on_retry)
-            await self.deliver(events[len(events) // 2 :], deadline, on_retry)
+            await self._deliver_halves(events, call.deadline, on_retry)
+        elif len(batch) > 1 and _is_at_id_limit(failed):
+            # A large batch may never fit, so only a single event waits.
+            await self._deliver_halves(events, call.deadline, on_retry)
         else:
             for event, last in failed.items():
                 event.result = OttlaError(detail=str(last), **vars(last))
                 event.result.may_be_appended = event.may_be_appended
+
+    async def _deliver_halves(self, batch: Sequence[PendingEvent], deadline: float, on_retry: Callable[[], object]) -> None:
+        await self.deliver(batch[: len(batch) // 2], deadline, on_retry)
+        await self.deliver(batch[len(batch) // 2 :], deadline, on_retry)
 
     async def _post_with_ids(
         self, batch: Sequence[PendingEvent], call: Call, on_retry: Callable[[], object]
@@ -114,13 +131,19 @@ class Sender:
         self, batch: Sequence[PendingEvent], sequence: Mapping[str, object], call: Call, on_retry: Callable[[], object]
     ) -> dict[PendingEvent, OttlaError]:
         """Repeats a request while an event has a retriable error. With a sequence, it is unchanged; with ids, it has the failed events."""
+        can_split = len(batch) > 1
+        failed: dict[PendingEvent, OttlaError] = {}
         while True:
+            was_at_id_limit = _is_at_id_limit(failed)
             failed = await self._post(batch, sequence, call)
+            if was_at_id_limit or _is_at_id_limit(failed):
+                self._id_limit_at = time.monotonic()
             if sequence and _is_sequence_refused(failed):
                 return await self._post_with_ids(list(failed), call, on_retry)
             error = next((each for each in failed.values() if each.retriable), None)
-            if not error:
+            if not error or (can_split and _is_at_id_limit(failed)):
                 return failed
+            error.may_be_appended = any(event.may_be_appended for event in failed)
             on_retry()
             if not await call.back_off(error):
                 return failed

@@ -23,6 +23,8 @@ from ._trace import Tracer, current_trace_context
 _MAX_ATTEMPT_SECONDS = 30
 _MAX_RETRY_AFTER_SECONDS = 60
 _FAILURES_PER_WARNING = 30
+# The codes of the limits that free their space as time passes.
+_TRANSIENT_LIMITS = ("too_many_ids", "too_many_producers")
 
 
 def has(name: str) -> Callable[[Any], bool]:
@@ -111,7 +113,7 @@ class Call:
 
     def __init__(self, transport: Transport, timeout: float = math.inf, *, is_retried: bool = True) -> None:
         self._transport = transport
-        self._deadline = time.monotonic() + timeout
+        self.deadline = time.monotonic() + timeout
         self._share = timeout / len(transport.endpoints) if is_retried else timeout
         self._has_repeated_for_token = False
         self.failures = 0
@@ -120,7 +122,7 @@ class Call:
         self._retry_at: dict[int, float] = {}
 
     def _has_time(self) -> bool:
-        return time.monotonic() < self._deadline
+        return time.monotonic() < self.deadline
 
     async def send_with_retries(self, request: Request, give_up: Callable[[], bool] = lambda: False, retry: Request | None = None) -> Any:
         """Repeats a request after retriable errors. The final error's `may_be_appended` covers all attempts.
@@ -144,7 +146,7 @@ class Call:
         """Makes one attempt, and returns the parsed response."""
         if not self._has_time():
             raise OttlaError("no_response", "The timeout ended before the request could be sent.", retriable=True, may_be_appended=False)
-        deadline = min(self._deadline, time.monotonic() + min(self._share, _MAX_ATTEMPT_SECONDS) + request.wait)
+        deadline = min(self.deadline, time.monotonic() + min(self._share, _MAX_ATTEMPT_SECONDS) + request.wait)
         try:
             async with asyncio.timeout_at(deadline):
                 token, origin = await self._transport.tokens.get()
@@ -164,15 +166,21 @@ class Call:
         return await self.send(request)
 
     async def back_off(self, error: OttlaError) -> bool:
-        """Waits before the next attempt. Returns whether there is time for one."""
+        """Waits before the next attempt. Returns whether there is time for one.
+
+        The deadline starts again after a wait at a transient limit, unless `error.may_be_appended`, which must cover all attempts.
+        """
         self.failures += 1
         if self._has_time() and ((error.code, error.status) != self._last_cause or self.failures % _FAILURES_PER_WARNING == 1):
             warn("Retrying after %s: %s", error.code, error)
         self._last_cause = error.code, error.status
         backoff = min(0.025 * (1 << min(self.failures, 6)), 1) * random.uniform(1, 2)
         retry_at = max(time.monotonic() + backoff, self._retry_at.get(self._transport.node, -math.inf))
-        await asyncio.sleep(min(retry_at, self._deadline) - time.monotonic())
-        return retry_at < self._deadline and self._has_time()
+        if error.code in _TRANSIENT_LIMITS and not error.may_be_appended:
+            self.deadline = retry_at + self._transport.timeout
+            self._share = self._transport.timeout / len(self._transport.endpoints)
+        await asyncio.sleep(min(retry_at, self.deadline) - time.monotonic())
+        return retry_at < self.deadline and self._has_time()
 
     async def _send_to_node(self, request: Request, token: str | None, deadline: float) -> Any:
         node = self._transport.node

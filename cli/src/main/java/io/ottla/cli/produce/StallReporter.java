@@ -66,7 +66,9 @@ final class StallReporter implements AutoCloseable {
                       warning.startsWith("publishing is rejected")
                           || warning.startsWith("cluster "))
               .toList();
-      return publishWarnings.isEmpty() ? "the server is slow" : String.join("; ", publishWarnings);
+      return publishWarnings.isEmpty()
+          ? "the server is slow, or at a limit"
+          : String.join("; ", publishWarnings);
     } catch (OttlaException e) {
       return e.getMessage();
     }

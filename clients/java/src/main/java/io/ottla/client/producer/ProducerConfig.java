@@ -112,7 +112,7 @@ public final class ProducerConfig {
       this.server = server;
     }
 
-    /** Lets a test expire the delivery timeout, with a clock ahead of {@link System#nanoTime}. */
+    /** Lets a test expire the timeouts, with a clock ahead of {@link System#nanoTime}. */
     Builder deliveryClock(LongSupplier nanos) {
       deliveryClock = nanos;
       return this;
@@ -164,7 +164,8 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets how long {@code send} may block while the buffer is full.
+     * Sets how long {@code send} may block while the buffer is full. The time starts again whenever
+     * the producer has waited because of {@code too_many_ids}.
      *
      * @param maxBlock zero or more; 60 s by default
      * @return this builder
@@ -186,7 +187,8 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets how long a record is retried, measured from the call to {@code send}.
+     * Sets how long a record is retried, measured from the call to {@code send}. The time starts
+     * again after each {@code too_many_ids}, unless the record may have been appended.
      *
      * @param deliveryTimeout at least 1 ms; 120 s by default
      * @return this builder

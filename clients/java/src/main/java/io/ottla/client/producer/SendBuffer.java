@@ -32,6 +32,9 @@ final class SendBuffer {
   private long usedBytes;
   private boolean closed;
 
+  /** The end of any sender's latest wait at the limit on ids. */
+  private long idLimitNanos = System.nanoTime();
+
   /**
    * The number of threads blocked on memory or in a flush. Lingering is disabled while it is
    * positive.
@@ -56,9 +59,9 @@ final class SendBuffer {
           "A record of " + bytes + " bytes exceeds maxRequestSize or bufferMemory.");
     }
     BooleanSupplier ready = () -> closed || usedBytes + bytes <= config.bufferMemory;
-    if (!ready.getAsBoolean()
-        && (isSenderThread() || !awaitWithoutLinger(ready, config.maxBlock))) {
-      throw OttlaException.of("buffer_full", "The producer's buffer is full.");
+    if (!ready.getAsBoolean()) {
+      awaitSpace(ready);
+      record.restartTimeout(idLimitNanos);
     }
     if (closed) {
       throw OttlaException.of("closed", "The producer is closed.");
@@ -73,6 +76,24 @@ final class SendBuffer {
     if (queue.hasFullBatch()) {
       notifyAll();
     }
+  }
+
+  /** Waits for up to {@code maxBlock}, which starts again with each {@link #onIdLimit}. */
+  private void awaitSpace(BooleanSupplier ready) throws InterruptedException {
+    long startNanos = config.deliveryClock.getAsLong();
+    while (!ready.getAsBoolean()) {
+      long nowNanos = config.deliveryClock.getAsLong();
+      long waitedNanos = Math.min(nowNanos - startNanos, nowNanos - idLimitNanos);
+      if (isSenderThread() || waitedNanos >= NANOSECONDS.convert(config.maxBlock)) {
+        throw OttlaException.of("buffer_full", "The producer's buffer is full.");
+      }
+      awaitWithoutLinger(ready, config.maxBlock.minusNanos(waitedNanos));
+    }
+  }
+
+  /** Takes note that a sender has waited at the limit on ids until the given time. */
+  synchronized void onIdLimit(long nanos) {
+    idLimitNanos = nanos;
   }
 
   private void addSender(String topic) {

@@ -11,6 +11,7 @@ import io.ottla.client.wire.Retries;
 import io.ottla.client.wire.Transport;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>After a {@code 413}, a batch is sent in smaller requests, one after another. Sequenced records
  * that may have been appended fail instead, because a different request could duplicate them.
+ *
+ * <p>After {@code too_many_ids}, the delivery timeout of the batch and of the records behind it
+ * starts again. The next request has half as many records, because a large one may never fit.
  */
 final class TopicSender {
   private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
@@ -52,7 +57,11 @@ final class TopicSender {
   private final ProducerConfig config;
   private final Transport transport;
   private final BooleanSupplier aborted;
+  private final LongConsumer onIdLimit;
   private final Backoff backoff;
+
+  /** The end of the latest wait at the limit on ids. */
+  private volatile long idLimitNanos = System.nanoTime();
 
   /** The size limit of a request's records. It is half of the smallest size that was rejected. */
   private final AtomicInteger maxRequestBytes = new AtomicInteger(Integer.MAX_VALUE);
@@ -70,11 +79,22 @@ final class TopicSender {
   private final AtomicInteger roundRobinCounter =
       new AtomicInteger(ThreadLocalRandom.current().nextInt());
 
-  TopicSender(String topic, ProducerConfig config, Transport transport, BooleanSupplier aborted) {
+  /**
+   * Creates a sender.
+   *
+   * @param onIdLimit receives the time at which each wait at the limit on ids ends
+   */
+  TopicSender(
+      String topic,
+      ProducerConfig config,
+      Transport transport,
+      BooleanSupplier aborted,
+      LongConsumer onIdLimit) {
     this.topic = topic;
     this.config = config;
     this.transport = transport;
     this.aborted = aborted;
+    this.onIdLimit = onIdLimit;
     this.backoff = new Backoff(config.retryBackoff, config.retryBackoff.multipliedBy(10));
   }
 
@@ -107,16 +127,17 @@ final class TopicSender {
   }
 
   private long remainingNanos(PendingRecord record) {
-    long ageNanos = config.deliveryClock.getAsLong() - record.createdNanos;
+    long ageNanos = config.deliveryClock.getAsLong() - record.timeoutStartNanos;
     return NANOSECONDS.convert(config.deliveryTimeout) - ageNanos;
   }
 
   /** The retry loop and its state for one batch. */
   private final class Delivery {
     private final List<PendingRecord> batch;
-    private final PendingRecord newest;
     private boolean hasIds;
     private boolean isSequenceRefused;
+    private boolean isAtIdLimit;
+    private int maxRequestRecords;
 
     /** The records of the current request, in request order. Some may already have completed. */
     private List<PendingRecord> records = List.of();
@@ -128,8 +149,8 @@ final class TopicSender {
 
     Delivery(List<PendingRecord> batch) {
       this.batch = batch;
-      newest = batch.get(batch.size() - 1);
-      hasIds = newest.id != null;
+      hasIds = batch.get(0).id != null;
+      maxRequestRecords = batch.size();
     }
 
     private boolean isSequenced() {
@@ -138,8 +159,10 @@ final class TopicSender {
 
     void run() {
       var retries = new Retries(backoff, config::warn);
+      restartTimeouts(idLimitNanos);
       for (expire(); !incomplete(batch).isEmpty(); expire()) {
         int incompleteBefore = incomplete(batch).size();
+        isAtIdLimit = false;
         try {
           attempt();
         } catch (OttlaException e) {
@@ -148,9 +171,32 @@ final class TopicSender {
         if (lastFailure != null
             && incomplete(batch).size() == incompleteBefore
             && !aborted.getAsBoolean()) {
-          pause(Math.min(retries.onFailure(lastFailure), remainingNanos(newest)));
+          long delayNanos = retries.onFailure(lastFailure);
+          pause(isAtIdLimit ? delayNanos : Math.min(delayNanos, longestRemainingNanos()));
+        }
+        if (isAtIdLimit) {
+          resumeAfterIdLimit();
+        } else {
+          maxRequestRecords = Math.min(2 * maxRequestRecords, batch.size());
         }
       }
+    }
+
+    private void resumeAfterIdLimit() {
+      long nowNanos = config.deliveryClock.getAsLong();
+      idLimitNanos = nowNanos;
+      onIdLimit.accept(nowNanos);
+      restartTimeouts(nowNanos);
+      maxRequestRecords = Math.max(1, records.size() / 2);
+    }
+
+    private void restartTimeouts(long nanos) {
+      batch.forEach(record -> record.restartTimeout(nanos));
+    }
+
+    private long longestRemainingNanos() {
+      return remainingNanos(
+          Collections.max(batch, (a, b) -> Long.signum(a.timeoutStartNanos - b.timeoutStartNanos)));
     }
 
     void closeSequence() {
@@ -204,7 +250,8 @@ final class TopicSender {
       int bytes = 0;
       for (PendingRecord record : incomplete(batch)) {
         bytes += record.sizeBytes();
-        if (!next.isEmpty() && bytes > maxRequestBytes.get()) {
+        if (next.size() == maxRequestRecords
+            || (!next.isEmpty() && bytes > maxRequestBytes.get())) {
           break;
         }
         next.add(record);
@@ -234,7 +281,7 @@ final class TopicSender {
       long timeoutNanos =
           Math.min(
               Math.min(RESPONSE_TIMEOUT.toNanos(), transport.shareNanos(config.deliveryTimeout)),
-              Math.max(1_000_000_000, remainingNanos(newest)));
+              Math.max(1_000_000_000, longestRemainingNanos()));
       return transport.call(
           outgoing.timeout(Duration.ofNanos(timeoutNanos)),
           response -> Fields.of(response).require("cluster"));
@@ -375,6 +422,7 @@ final class TopicSender {
         return;
       }
       isSequenceRefused |= failure.code().equals("too_many_producers");
+      isAtIdLimit |= failure.code().equals("too_many_ids");
       Object reusedId = failure.code().equals("id_reused") ? failure.attributes().get("id") : null;
       for (PendingRecord record : rejected) {
         record.mayBeAppended |= failure.mayBeAppended();

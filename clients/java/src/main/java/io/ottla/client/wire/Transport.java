@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -70,6 +71,9 @@ public final class Transport implements AutoCloseable {
   private static final int UNAUTHORIZED = 401;
   private static final int PROXY_AUTHENTICATION_REQUIRED = 407;
   private static final int UNAVAILABLE = 503;
+
+  /** The codes of the limits that free their space as time passes. */
+  private static final Set<String> TRANSIENT_LIMITS = Set.of("too_many_ids", "too_many_producers");
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
   private static final Duration HINT_COOLDOWN = Duration.ofMinutes(1);
@@ -211,7 +215,9 @@ public final class Transport implements AutoCloseable {
   }
 
   /**
-   * Like {@link #call}, but retries until the deadline. An interrupt ends the call at once.
+   * Like {@link #call}, but retries until the deadline. An interrupt ends the call at once. The
+   * deadline starts again after a wait at one of {@link #TRANSIENT_LIMITS}, unless an attempt may
+   * have taken effect.
    *
    * @param timeout the deadline of the call, without the request's wait for events
    * @throws OttlaException the last failure. Its {@code mayBeAppended} covers all attempts
@@ -227,18 +233,21 @@ public final class Transport implements AutoCloseable {
         return call(request, Math.min(attemptNanos, deadlineNanos - System.nanoTime()), parser);
       } catch (OttlaException e) {
         mayBeAppended |= mayHaveTakenEffect(e);
-        if (!e.retriable()
-            || Thread.currentThread().isInterrupted()
-            || deadlineNanos - System.nanoTime() <= 0) {
+        boolean waitsAtLimit = !mayBeAppended && TRANSIENT_LIMITS.contains(e.code());
+        long remainingNanos = waitsAtLimit ? Long.MAX_VALUE : deadlineNanos - System.nanoTime();
+        if (!e.retriable() || Thread.currentThread().isInterrupted() || remainingNanos <= 0) {
           throw e.withMayBeAppended(mayBeAppended);
         }
         try {
           long delayNanos = retries.onFailure(e);
-          if (delayNanos >= deadlineNanos - System.nanoTime() || awaitAbort(delayNanos)) {
+          if (delayNanos >= remainingNanos || awaitAbort(delayNanos)) {
             throw e.withMayBeAppended(mayBeAppended);
           }
         } catch (InterruptedException interrupt) {
           throw interrupted(interrupt).withMayBeAppended(mayBeAppended);
+        }
+        if (waitsAtLimit) {
+          deadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
         }
       }
     }
