@@ -256,7 +256,7 @@ class FullDiskTest {
           .ignoreExceptionsInstanceOf(NoSuchElementException.class)
           .untilAsserted(() -> assertThat(readAll(deployment)).containsAllEntriesOf(acked));
       await()
-          .ignoreException(ServiceException.class)
+          .ignoreExceptionsInstanceOf(ServiceException.class)
           .untilAsserted(() -> new Topics(deployment.deployment()).delete(Optional.empty(), "old"));
 
       Files.delete(filler);

@@ -267,7 +267,7 @@ class ConsumeTest {
     fixture.nowMs.addAndGet(46_000);
     CommitResult result =
         await()
-            .ignoreException(ServiceException.class)
+            .ignoreExceptionsInstanceOf(ServiceException.class)
             .until(() -> fixture.commitService.commit(reset), _ -> true);
 
     assertThat(result.committed()).contains(new CommitResult.Committed(topic, 0, 0));
