@@ -54,7 +54,7 @@ import org.jspecify.annotations.Nullable;
 final class ValueValidator {
   /**
    * Bounds the memory of decompressed batches, and of sorting large ones. These permits are
-   * separate from the buffers of {@link BatchValidator}, so that a costly schema does not delay
+   * separate from the buffers of {@code BatchValidator}, so that a costly schema does not delay
    * topics without validation.
    */
   private static final FairPermits MEMORY_PERMITS =

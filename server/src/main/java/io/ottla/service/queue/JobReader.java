@@ -5,6 +5,7 @@ import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.TieredTopics;
 import io.ottla.content.filter.Filter;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.state.queue.JobPage;

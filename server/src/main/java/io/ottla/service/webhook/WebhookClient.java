@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.platform.http.OutboundConnection;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.webhook.EndpointConnection.Route;
 import io.ottla.state.metadata.Webhook;
 import io.ottla.state.webhook.LoggedAttempt;

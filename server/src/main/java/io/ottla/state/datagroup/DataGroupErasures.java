@@ -44,7 +44,7 @@ public final class DataGroupErasures extends PartitionValues<DataGroupErasures.P
     return values.getOrDefault(partition, PartitionState.EMPTY);
   }
 
-  /** See {@link PartitionReader#erasureCount}. */
+  /** See {@code PartitionReader.erasureCount}. */
   long erasureCount(PartitionId partition) {
     return stateOf(partition).erasureCount();
   }

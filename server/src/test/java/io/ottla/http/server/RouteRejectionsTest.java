@@ -13,6 +13,7 @@ import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.RawConnection;
 import io.ottla.testkit.RawConnection.RawResponse;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -131,7 +132,7 @@ class RouteRejectionsTest {
   /** Returns the response, or the outcome of the restore that the request has started. */
   private static Reply send(SecuredServerFixture server, String caller, Sample request)
       throws IOException, InterruptedException {
-    var address = new InetSocketAddress("127.0.0.1", server.httpPort());
+    var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), server.httpPort());
     RawResponse response;
     try (var connection = RawConnection.open(address, HangTimeout.DURATION)) {
       connection.send(new HostileRequests(request, Optional.of(caller)).padded(PADDING_BYTES));

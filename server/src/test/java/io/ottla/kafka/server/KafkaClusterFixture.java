@@ -76,14 +76,6 @@ final class KafkaClusterFixture implements AutoCloseable {
     return services;
   }
 
-  private static <T> T unwrap(ServiceResult<T> result) {
-    return switch (result) {
-      case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> failure ->
-          throw new AssertionError("request failed: " + failure);
-    };
-  }
-
   @Override
   public void close() throws IOException {
     deployment.endLongPolls();

@@ -74,7 +74,7 @@ public final class SlowClientMonitor implements AutoCloseable {
     /**
      * Ends the wait without blocking. Called at every check until {@link #endReceive}.
      *
-     * @param problem 408, or 503 during shutdown
+     * @param error 408, or 503 during shutdown
      */
     void expire(ServiceError error);
 
