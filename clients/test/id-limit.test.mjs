@@ -39,8 +39,8 @@ async function readNumbers(ottla) {
   const numbers = [];
   const lastByPartition = new Map();
   for (let page = await ottla.read('t', { maxEvents: 10_000 }); page.events.length > 0; ) {
-    for (const { partition, value, value_text: text } of page.events) {
-      const number = parseInt(value ?? text);
+    for (const { partition, value, value_base64: base64 } of page.events) {
+      const number = parseInt(value ?? atob(base64)); // The CLI stores a line as it is, and not as JSON.
       assert.ok(number > (lastByPartition.get(partition) ?? -1), `line ${number} is repeated or out of order`);
       lastByPartition.set(partition, number);
       numbers.push(number);
