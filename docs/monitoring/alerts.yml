@@ -431,7 +431,7 @@ groups:
           severity: critical
         annotations:
           summary: Queue {{ $labels.queue }} cannot reach new events, because blocked, scheduled or retrying events fill its memory.
-          description: GET /queue/{{ $labels.queue }} lists the blocked keys. Fix their jobs, clear such a key, or raise --memory.
+          description: GET /queue/{{ $labels.queue }} counts them. Fix or cancel failing jobs, clear a blocked key, or raise --memory.
 
       - alert: OttlaQueueFilterFailing
         expr: ottla_queue_condition{condition="filter_failing"} > 0
@@ -466,8 +466,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Queue {{ $labels.queue }} has dropped dead letters or unfinished events at the queue_state limit.
-          description: Pause the queue until its workers succeed, discard dead letters, or raise --memory. The events are still in their topic.
+          summary: Queue {{ $labels.queue }} has dropped its oldest dead letters at the queue_state limit.
+          description: Redrive or discard the others, or raise --memory. The events are still in their topic.
 
       - alert: OttlaCertificateExpiringSoon
         expr: ottla_certificate_expiry_timestamp_seconds - time() < 14 * 86400

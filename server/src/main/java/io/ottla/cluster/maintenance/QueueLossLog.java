@@ -49,9 +49,9 @@ final class QueueLossLog {
     for (QueueSource source : queue.sources()) {
       if (source.id() == sourceId) {
         LOG.warn(
-            "queue has lost unfinished events to retention, deletion or damage (expired), or at"
-                + " the queue_state limit (dropped): cluster={} queue={} topic={} group={}"
-                + " expiredTotal={} droppedTotal={}",
+            "queue has lost unfinished events to retention, deletion or damage (expired), or dead"
+                + " letters at the queue_state limit (dropped): cluster={} queue={} topic={}"
+                + " group={} expiredTotal={} droppedTotal={}",
             cluster,
             queue.name(),
             source.topic(),

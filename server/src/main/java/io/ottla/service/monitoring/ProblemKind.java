@@ -86,8 +86,8 @@ public enum ProblemKind {
           + " and run the retrying events."),
   STALLED(
       Severity.ERROR,
-      "Waiting events fill the available memory, so later events are not delivered. Clear a blocked"
-          + " key, or cancel waiting events."),
+      "Retrying, delayed or blocked jobs fill its share of memory, so later jobs wait in the topic."
+          + " Fix or cancel those jobs, or clear a blocked key."),
   UNREADABLE(
       Severity.ERROR,
       "The bucket has failed to supply offloaded events in the last minute. They are delivered once"

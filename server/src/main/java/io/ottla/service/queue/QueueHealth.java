@@ -12,7 +12,7 @@ import java.util.Optional;
 public enum QueueHealth {
   /** None of the queue's topics exists. */
   NO_TOPIC,
-  /** Events have expired or were dropped in the last hour. */
+  /** Events have expired or dead letters were dropped in the last hour. */
   LOSING_EVENTS,
   /** The filter has failed on all recent events, or keeps failing and has never matched. */
   FILTER_FAILING,
@@ -21,7 +21,7 @@ public enum QueueHealth {
   SUSPENDED,
   /** Jobs are ready, none is in flight, and no worker has asked for any for a minute. */
   NO_WORKERS,
-  /** The queue has no memory to scan further events. */
+  /** Jobs that must wait fill the queue's share of memory, so it starts no others. */
   STALLED,
   /** The bucket has failed to supply offloaded jobs in the last minute. */
   UNREADABLE,
@@ -74,7 +74,7 @@ public enum QueueHealth {
     if (needsWorker && nowMs - seen.workerMs() > WORKER_PERIOD_MS) {
       return NO_WORKERS;
     }
-    if (counts.scanOrNone().stalledPartitions() > 0) {
+    if (counts.stalledPartitions() > 0) {
       return STALLED;
     }
     if (counts.unfinished() > 0 && nowMs - seen.unreadableMs() < UNREADABLE_PERIOD_MS) {

@@ -36,6 +36,7 @@ record DataGroupQueues(QueueTable table) implements StateComponent {
         switch (queueCommand) {
           case QueueCommand.ChangeJob change -> table.checkChange(key, change, endOffset);
           case RestoreState restore -> table.checkRestore(key, restore);
+          case QueueCommand.Open open -> table.checkOpen(key, open);
           default -> Optional.empty();
         };
     if (exceeded.isPresent()) {

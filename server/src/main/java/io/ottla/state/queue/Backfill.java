@@ -24,6 +24,16 @@ public record Backfill(String filter, long endOffset, Resend events) implements 
    */
   public record Plan(String filter, FilterHistory history, long unmatchedJobs) {}
 
+  /** Returns an upper bound on the ranges that this adds to {@link QueueState#requeued}. */
+  long countRanges(QueueState state) {
+    int unmatched =
+        state
+            .unmatched
+            .within(state.backfillUnmatchedFrom, QueueState.NEVER, Resend.MAX_OFFSETS)
+            .size();
+    return events.countRanges() + unmatched;
+  }
+
   ResendResult applyTo(QueueState state, DueIndex index, long startOffset, long nowMs) {
     if (!filter.equals(state.scanRules().filter())) {
       return new ResendResult(0, 0);

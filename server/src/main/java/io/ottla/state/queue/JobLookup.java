@@ -52,6 +52,7 @@ final class JobLookup {
       Function<DeliveryRange, JobState> byDueTime =
           range -> range.dueMs() > view.nowMs ? JobState.SCHEDULED : JobState.READY;
       add(state.untried.within(first, end, MAX_RANGES), byDueTime);
+      add(view.requeued.within(first, end, MAX_RANGES), byDueTime);
       add(
           state.cursor.untaken(view.index, first, Math.min(end, view.endOffset), MAX_RANGES),
           byDueTime);
@@ -67,7 +68,7 @@ final class JobLookup {
     if (state.scan != null) {
       add(state.scan.blocked, JobState.BLOCKED);
       if (wants(JobState.UNSCANNED)) {
-        addUnscanned(state.scan.rescan.within(first, end, MAX_RANGES));
+        addUnscanned(state.requeued.within(first, end, MAX_RANGES));
         addUnscanned(
             state.cursor.untaken(view.index, Math.max(first, state.nextOffset()), end, MAX_RANGES));
       }

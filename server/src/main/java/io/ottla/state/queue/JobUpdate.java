@@ -53,7 +53,20 @@ final class JobUpdate {
   boolean needsMemory() {
     return jobState == JobState.UNSCANNED
         || state.cursor.isUntaken(view.index, job.first())
+        || splitsRequeuedRange()
         || needsExpediting();
+  }
+
+  private boolean splitsRequeuedRange() {
+    return state.requeued.countAmong(new long[] {job.first() - 1, job.first(), job.end()}) == 3;
+  }
+
+  /** Returns whether the update makes a job pending, in a queue that needs no scans. */
+  boolean admitsJob() {
+    return state.scan == null
+        && !command.isCancellation()
+        && (state.cursor.isUntaken(view.index, job.first())
+            || state.requeued.overlaps(job.first(), job.end()));
   }
 
   private boolean needsExpediting() {

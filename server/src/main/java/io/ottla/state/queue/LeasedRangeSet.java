@@ -148,11 +148,6 @@ final class LeasedRangeSet {
     return Objects.requireNonNull(byDue.get(ceiling(range.first())));
   }
 
-  /** Returns the part of {@link #heapBytes} for take ids. */
-  long takeIdBytes() {
-    return takeIdBytes;
-  }
-
   /** Returns the ranges of a lease, in offset order. */
   List<DeliveryRange> heldBy(long lease) {
     return byOffset.values().stream().filter(range -> range.lease() == lease).toList();

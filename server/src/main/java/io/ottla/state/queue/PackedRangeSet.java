@@ -55,7 +55,9 @@ final class PackedRangeSet {
   private static final int MAX_ENCODED_PAGE_BYTES =
       MAX_PAGE_RANGES * (MAX_RANGE_BYTES_WITHOUT_REASON + MAX_REASON_BYTES);
 
-  private static final int TYPICAL_RANGE_BYTES = 8;
+  /** The typical heap usage of a range without a reason, including its part of a full page. */
+  static final int RANGE_BYTES = 8;
+
   private static final int HAS_STATE = 1;
   private static final int HAS_REASON = 2;
   private static final int HAS_EXPIRED_LEASE = 4;
@@ -73,7 +75,12 @@ final class PackedRangeSet {
 
   /** Estimates how many ranges without reasons fit in the given space. */
   static long capacityOf(long bytes) {
-    return Math.max(0, bytes - PAGE_BYTES) / TYPICAL_RANGE_BYTES;
+    return Math.max(0, bytes - PAGE_BYTES) / RANGE_BYTES;
+  }
+
+  /** The inverse of {@link #capacityOf}. */
+  static long bytesFor(long ranges) {
+    return ranges == 0 ? 0 : PAGE_BYTES + ranges * RANGE_BYTES;
   }
 
   void add(DeliveryRange range) {
@@ -299,15 +306,9 @@ final class PackedRangeSet {
     return page.isPresent();
   }
 
-  /** Removes the page with the fewest events, if there is a page, and returns their number. */
-  long evictEvents() {
-    Page smallest = null;
-    for (Page page : index.byOffset.values()) {
-      if (smallest == null || page.eventCount < smallest.eventCount) {
-        smallest = page;
-      }
-    }
-    return smallest == null ? 0 : unlink(smallest).eventCount;
+  /** Removes the lowest page, if there is one, and returns the number of its events. */
+  long evictLowest() {
+    return index.byOffset.isEmpty() ? 0 : unlink(index.byOffset.firstEntry().getValue()).eventCount;
   }
 
   long eventCount() {

@@ -71,7 +71,7 @@ public final class QueueErasures {
             Math.min(lowest, firstUntaken(state, schedules.indexOf(partitionKey), untakenFrom));
         DeliveryRange leased = state.leased.ceiling(fromOffset);
         lowest = Math.min(lowest, leased == null ? NEVER : leased.first());
-        for (PackedRangeSet ranges : unleasedSets(state)) {
+        for (PackedRangeSet ranges : state.unleasedAndBlockedSets()) {
           for (DeliveryRange range : ranges.within(fromOffset, NEVER, 1)) {
             lowest = Math.min(lowest, range.first());
           }
@@ -95,7 +95,9 @@ public final class QueueErasures {
                 long dead = state.dead.countAmong(offsets);
                 long unfinished =
                     leasedAmong(state, offsets).size()
-                        + unleasedSets(state).stream().mapToLong(s -> s.countAmong(offsets)).sum()
+                        + state.unleasedAndBlockedSets().stream()
+                            .mapToLong(s -> s.countAmong(offsets))
+                            .sum()
                         + untakenAmong(key, state, offsets, examinedOffset(state)).size()
                         - dead;
                 if (unfinished + dead > 0) {
@@ -203,7 +205,7 @@ public final class QueueErasures {
   private static void removeTracked(QueueState state, long[] offsets) {
     List<DeliveryRange> removed = leasedAmong(state, offsets);
     removed.forEach(state.leased::remove);
-    unleasedSets(state).forEach(ranges -> removed.addAll(ranges.extract(offsets)));
+    state.unleasedAndBlockedSets().forEach(ranges -> removed.addAll(ranges.extract(offsets)));
     removed.forEach(state::onFinished);
     state.unblock();
     state.cancelled += removed.size();
@@ -262,14 +264,6 @@ public final class QueueErasures {
           .forEach(offset -> jobs.add(range.slice(offset, offset + 1)));
     }
     return jobs;
-  }
-
-  private static List<PackedRangeSet> unleasedSets(QueueState state) {
-    List<PackedRangeSet> sets = new ArrayList<>(state.unleasedSets());
-    if (state.scan != null) {
-      sets.addAll(List.of(state.scan.blocked, state.scan.rescan));
-    }
-    return sets;
   }
 
   /** Returns the offsets in {@code [first, end)}. */

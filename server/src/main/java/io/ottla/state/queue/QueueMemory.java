@@ -16,17 +16,20 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /**
  * Keeps the queue states of one replica within the limit on {@link StateKind#QUEUE_STATE}. Guarded
  * by the lock of the {@link QueueTable}.
  *
- * <p>A failure cannot be rejected, and must not stop other deliveries. So state is evicted at the
- * limit: first the job histories and failure reasons of all queues, and then other state of the
- * largest queue of the largest owner. An owner that uses no more than an equal share of what leases
- * and scans leave therefore loses no event, however many queues the others create. Leases are
- * limited in advance, since they end without help. So are the events that scans admit, since the
- * others can wait in the log.
+ * <p>A failure cannot be rejected, so memory is reserved in advance. An event is <em>admitted</em>
+ * when it is first leased or when a scan matches it. It is then <em>pending</em> until it finishes
+ * or becomes a dead letter, and has the space for a range of its own. A state admits only what fits
+ * its share. Other events wait in the log.
+ *
+ * <p>No unfinished event is evicted. At the limit, all queues give up their job histories and
+ * failure reasons. Then the owner with the most dead letters and excess leases gives up some, in
+ * its queue that has the most. None of these counts toward a share, so they never stall a queue.
  */
 final class QueueMemory {
   /** The limit divided by this value is shared out for leases. */
@@ -35,11 +38,14 @@ final class QueueMemory {
   /** The limit divided by this value may be used before retry times are rounded. */
   private static final int EXACT_DIVISOR = 4;
 
-  /** The percentage of the limit that scanned queues share by dynamic thresholds. */
-  private static final int SHARED_SCAN_PERCENT = 40;
+  /** The percentage of the limit that queues share for unfinished events, by dynamic thresholds. */
+  private static final int SHARED_PERCENT = 50;
 
-  /** The percentage of the limit of which each scanned queue is guaranteed an equal share. */
-  private static final int GUARANTEED_SCAN_PERCENT = 10;
+  /** The percentage of the limit of which each queue is guaranteed an equal share. */
+  private static final int GUARANTEED_PERCENT = 10;
+
+  /** The smallest share of a queue without scans, so that a few failing jobs never stall it. */
+  private static final long MIN_SHARE_BYTES = PackedRangeSet.bytesFor(16);
 
   /** The bounds on the admitted events of a queue that already has one ready for its workers. */
   private static final int MIN_READ_AHEAD = 32;
@@ -49,13 +55,11 @@ final class QueueMemory {
   /** Each eviction affects one more queue for this many scanned states, to amortize its search. */
   private static final int STATES_PER_EVICTION = 200;
 
-  /**
-   * The percentage of the limit that job changes may take from the scanned queues' shared space.
-   */
+  /** The percentage of the limit that job changes may take from the queues' shared space. */
   private static final int CHANGE_PERCENT = 25;
 
   /**
-   * Each owner may use an equal share of this percentage for job changes, however much scans use.
+   * Each owner may use an equal share of this percentage for job changes, however much is pending.
    */
   private static final int GUARANTEED_CHANGE_PERCENT = 10;
 
@@ -80,14 +84,24 @@ final class QueueMemory {
   private long historyBytes;
   private long leasedRanges;
   private long scannedStates;
-  private long reservedScanBytes;
-  private long unevictableScanBytes;
+
+  /** The space for pending and requeued events, and for job changes. */
+  private long reservedBytes;
 
   /** The limit in effect. It is checkpointed. */
   long limitBytes;
 
   /** See {@link QueueTable#takeLossFlag}. Not checkpointed. */
   boolean lossFlag;
+
+  /**
+   * How much one state may hold in total.
+   *
+   * @param leasedRanges at least 1
+   * @param pendingEvents applies if the queue needs no scans
+   * @param requeuedBytes the size up to which {@link QueueState#requeued} may grow
+   */
+  record Share(long leasedRanges, long pendingEvents, long requeuedBytes) {}
 
   QueueMemory(SortedMap<QueueKey, QueueState> states, LongSupplier clockMs) {
     this.clockMs = clockMs;
@@ -125,7 +139,7 @@ final class QueueMemory {
   void charge(QueueKey key, QueueState state) {
     usage.add(holder(key), state.heapBytes());
     leasedRanges += state.leased.size();
-    countScan(state, 1);
+    countReserved(state, 1);
     countJobs(state, 1);
     lossFlag |= state.lastLossMs == clockMs.getAsLong();
   }
@@ -134,7 +148,7 @@ final class QueueMemory {
   void release(QueueKey key, QueueState state) {
     usage.add(holder(key), -state.heapBytes());
     leasedRanges -= state.leased.size();
-    countScan(state, -1);
+    countReserved(state, -1);
     countJobs(state, -1);
   }
 
@@ -143,7 +157,7 @@ final class QueueMemory {
     long bytes = sign * state.changeBytes();
     if (bytes != 0) {
       changeBytes += bytes;
-      reservedScanBytes += bytes;
+      reservedBytes += bytes;
       changeBytesByOwner.merge(state.owner, bytes, (a, b) -> a + b == 0 ? null : a + b);
     }
   }
@@ -160,25 +174,38 @@ final class QueueMemory {
     long held = changeBytesByOwner.getOrDefault(state.owner, 0L);
     long limit = percentOfLimit(CHANGE_PERCENT);
     if (held > percentOfLimit(GUARANTEED_CHANGE_PERCENT) / stateCountByOwner.size()) {
-      limit = Math.clamp(changeBytes + freeScanBytes(), 0, limit);
+      limit = Math.clamp(changeBytes + freeSharedBytes(), 0, limit);
     }
     if (FairShare.available(held, changeBytes, limit) < MAX_CHANGE_BYTES + spareBytes) {
-      return Optional.of(
-          new LimitExceeded(
-              StateKind.QUEUE_STATE, holder(key), held, changeBytes, MAX_CHANGE_BYTES, limit));
+      return exceeded(key, held, changeBytes, MAX_CHANGE_BYTES, limit);
     }
     boolean isNearlyFull = usage.used() - historyBytes > percentOfLimit(NEARLY_FULL_PERCENT);
-    long untriedBytes = state.untried.heapBytes();
+    long untriedBytes = state.untried.heapBytes() + state.requeued.heapBytes();
     return isNearlyFull && untriedBytes > equalShare(state, percentOfLimit(CHANGE_PERCENT))
-        ? Optional.of(
-            new LimitExceeded(
-                StateKind.QUEUE_STATE,
-                holder(key),
-                untriedBytes,
-                usage.used(),
-                MAX_CHANGE_BYTES,
-                limitBytes))
+        ? exceeded(key, untriedBytes, usage.used(), MAX_CHANGE_BYTES, limitBytes)
         : Optional.empty();
+  }
+
+  /** Returns why a state without scans cannot admit another event, or empty if it can. */
+  Optional<LimitExceeded> checkAdmission(QueueKey key, QueueState state) {
+    long sharedBytes = percentOfLimit(SHARED_PERCENT);
+    return state.pendingEvents() < shareOf(state).pendingEvents()
+        ? Optional.empty()
+        : exceeded(
+            key, state.pendingBytes(), reservedBytes, PackedRangeSet.RANGE_BYTES, sharedBytes);
+  }
+
+  /** Returns an error if more than the whole limit is reserved. */
+  Optional<LimitExceeded> checkReserved(QueueKey key) {
+    return reservedBytes <= limitBytes
+        ? Optional.empty()
+        : exceeded(key, 0, reservedBytes, PackedRangeSet.RANGE_BYTES, limitBytes);
+  }
+
+  private static Optional<LimitExceeded> exceeded(
+      QueueKey key, long held, long used, long requested, long limit) {
+    return Optional.of(
+        new LimitExceeded(StateKind.QUEUE_STATE, holder(key), held, used, requested, limit));
   }
 
   /**
@@ -189,15 +216,14 @@ final class QueueMemory {
   }
 
   /**
-   * Returns why a state from a backup does not fit without evicting events, or empty if it does.
+   * Returns why a state from a backup does not fit without evicting dead letters, or empty if it
+   * does.
    */
   Optional<LimitExceeded> checkRestore(QueueKey key, long heapBytes) {
     long usedBytes = usage.used() - historyBytes;
     return heapBytes == 0 || usedBytes + heapBytes <= limitBytes
         ? Optional.empty()
-        : Optional.of(
-            new LimitExceeded(
-                StateKind.QUEUE_STATE, holder(key), 0, usedBytes, heapBytes, limitBytes));
+        : exceeded(key, 0, usedBytes, heapBytes, limitBytes);
   }
 
   /** Returns how large a state's history may become: an equal share, or more if there is space. */
@@ -211,12 +237,27 @@ final class QueueMemory {
     return Math.min(allowed, held + Math.max(0, limitBytes - usage.used()));
   }
 
-  private void countScan(QueueState state, int sign) {
-    if (state.scan != null) {
-      scannedStates += sign;
-      reservedScanBytes += sign * state.scan.reservedBytes();
-      unevictableScanBytes += sign * state.scan.unevictableBytes();
-    }
+  private void countReserved(QueueState state, int sign) {
+    scannedStates += state.scan == null ? 0 : sign;
+    reservedBytes += sign * (state.pendingBytes() + state.requeued.heapBytes());
+  }
+
+  /** Returns the share of a state that is counted. It may hold more, if others have grown since. */
+  Share shareOf(QueueState state) {
+    long bytes = maxPendingBytes(state, percentOfLimit(SHARED_PERCENT));
+    long events = PackedRangeSet.capacityOf(Math.max(MIN_SHARE_BYTES, bytes));
+    // Requeued events leave half of the free space, in which they are then admitted.
+    long requeuedBytes = (bytes - state.pendingBytes() + state.requeued.heapBytes()) / 2;
+    long minRequeuedBytes = state.pendingEvents() <= events ? MIN_SHARE_BYTES : 0;
+    return new Share(maxLeasedRanges(state), events, Math.max(minRequeuedBytes, requeuedBytes));
+  }
+
+  private long maxPendingBytes(QueueState state, long sharedBytes) {
+    long requeuedBytes = state.requeued.heapBytes();
+    long othersBytes = reservedBytes - state.pendingBytes() - requeuedBytes;
+    return Math.max(
+        equalShare(state, percentOfLimit(GUARANTEED_PERCENT)),
+        FairShare.available(0, othersBytes, sharedBytes) - requeuedBytes);
   }
 
   /**
@@ -226,13 +267,13 @@ final class QueueMemory {
    * already be deliverable.
    */
   long admissibleEvents(QueueScan queue) {
-    long pending = queue.pendingEvents();
-    long readAhead = pending + eventsWithin(queue, percentOfLimit(SHARED_SCAN_PERCENT / 2));
+    long pending = queue.state.pendingEvents();
+    long readAhead = pending + eventsWithin(queue, percentOfLimit(SHARED_PERCENT / 2));
     long wanted = Math.clamp(readAhead, MIN_READ_AHEAD, MAX_READ_AHEAD) - pending;
     if (!queue.hasReadyEvent(clockMs.getAsLong())) {
       wanted = Math.max(wanted, pending);
     }
-    long events = Math.min(wanted, eventsWithin(queue, percentOfLimit(SHARED_SCAN_PERCENT)));
+    long events = Math.min(wanted, eventsWithin(queue, percentOfLimit(SHARED_PERCENT)));
     return Math.max(events, pending == 0 ? 1 : 0);
   }
 
@@ -242,20 +283,18 @@ final class QueueMemory {
   }
 
   private long eventsWithin(QueueScan queue, long sharedBytes) {
-    long held = queue.reservedBytes();
-    long guaranteed = equalShare(queue.state, percentOfLimit(GUARANTEED_SCAN_PERCENT)) - held;
-    long shared = FairShare.available(held, reservedScanBytes, sharedBytes);
-    return Math.max(guaranteed, shared) / queue.maxEventBytes();
+    long freeBytes = maxPendingBytes(queue.state, sharedBytes) - queue.state.pendingBytes();
+    return Math.max(0, freeBytes) / queue.maxEventBytes();
   }
 
-  /** Returns the part of the scanned queues' shared space that is not reserved. May be negative. */
-  long freeScanBytes() {
-    return percentOfLimit(SHARED_SCAN_PERCENT) - reservedScanBytes;
+  /** Returns the part of the queues' shared space that is not reserved. May be negative. */
+  long freeSharedBytes() {
+    return percentOfLimit(SHARED_PERCENT) - reservedBytes;
   }
 
-  /** Returns by how much the unevictable state of scans exceeds its share. May be negative. */
-  long excessScanBytes() {
-    return unevictableScanBytes - percentOfLimit(SHARED_SCAN_PERCENT + GUARANTEED_SCAN_PERCENT);
+  /** Returns by how much the reservations for events exceed all shares. May be negative. */
+  long excessBytes() {
+    return reservedBytes - changeBytes - percentOfLimit(SHARED_PERCENT + GUARANTEED_PERCENT);
   }
 
   private long percentOfLimit(int percent) {
@@ -269,7 +308,7 @@ final class QueueMemory {
   /**
    * Returns how many ranges a state may lease: its guaranteed number, or more if there is space.
    */
-  long maxLeasedRanges(QueueState state) {
+  private long maxLeasedRanges(QueueState state) {
     long held = state.leased.size();
     return Math.max(
         guaranteedLeasedRanges(state),
@@ -294,37 +333,33 @@ final class QueueMemory {
     return limitBytes / EXACT_DIVISOR - (usage.used() - historyBytes - changeBytes);
   }
 
-  /**
-   * Returns whether a {@link Resend} may be applied. Above half of the limit, a state must first
-   * deliver the events of the previous one, so that resent events do not pile up and get evicted.
-   */
-  boolean hasSpaceToResend(QueueState state) {
-    return usage.used() - historyBytes < limitBytes / 2 || state.redriven().eventCount() == 0;
-  }
-
-  /** Evicts state until the limit is met, or only guaranteed leases are left. */
+  /** Evicts state until the limit is met, or nothing more can be evicted. */
   void enforceLimit() {
     boolean hasEvicted = true;
-    // The one event that each scanned queue may always admit must not displace other state.
-    long excessBytes = Math.max(0, excessScanBytes());
+    // The few events that each queue may always admit must not displace other state.
+    long excessBytes = Math.max(0, excessBytes());
     while (hasEvicted && usage.used() - excessBytes > limitBytes) {
-      hasEvicted = evictLeastValuable();
+      hasEvicted =
+          evictFromLargest(REASONS, QueueState::heapBytes, scannedStates / STATES_PER_EVICTION + 1)
+              || evictFromLargest(EnumSet.complementOf(REASONS), this::evictableBytes, 1);
     }
   }
 
-  private boolean evictLeastValuable() {
+  /** Evicts from the largest queues of the largest owners, and returns whether any had state. */
+  private boolean evictFromLargest(
+      EnumSet<Eviction> types, ToLongFunction<QueueState> sizeBytes, long maxQueues) {
     SortedMap<Long, List<QueueKey>> bySource = new TreeMap<>();
     states.forEach(
         (key, state) -> {
-          if (state.heapBytes() > 0) {
+          if (sizeBytes.applyAsLong(state) > 0) {
             bySource.computeIfAbsent(key.sourceId(), _ -> new ArrayList<>()).add(key);
           }
         });
     List<EvictionCandidate> queues = new ArrayList<>();
     Map<Long, Long> bytesByOwner = new HashMap<>();
     for (List<QueueKey> partitions : bySource.values()) {
-      var queue =
-          new EvictionCandidate(partitions, ownerOf(partitions), evictableBytes(partitions));
+      long bytes = partitions.stream().map(states::get).mapToLong(sizeBytes).sum();
+      var queue = new EvictionCandidate(partitions, ownerOf(partitions), bytes);
       queues.add(queue);
       bytesByOwner.merge(queue.owner(), queue.bytes(), Long::sum);
     }
@@ -334,16 +369,17 @@ final class QueueMemory {
             .reversed());
     long evictions = 0;
     for (EvictionCandidate queue : queues) {
-      if (evictFrom(queue.partitions(), REASONS)
-          && ++evictions > scannedStates / STATES_PER_EVICTION) {
+      queue
+          .partitions()
+          .sort(Comparator.comparingLong(key -> -sizeBytes.applyAsLong(states.get(key))));
+      if (evictFrom(queue.partitions(), types) && ++evictions == maxQueues) {
         break;
       }
     }
-    return evictions > 0
-        || evictFrom(queues.getFirst().partitions(), EnumSet.complementOf(REASONS));
+    return evictions > 0;
   }
 
-  /** The states of one source that use memory, and how much of it can be evicted. */
+  /** The states of one source that use memory, and how much. */
   private record EvictionCandidate(List<QueueKey> partitions, long owner, long bytes) {}
 
   /**
@@ -359,21 +395,12 @@ final class QueueMemory {
     return states.get(partitions.getFirst()).owner;
   }
 
-  private long evictableBytes(List<QueueKey> partitions) {
-    long bytes = 0;
-    for (QueueKey key : partitions) {
-      QueueState state = states.get(key);
-      long irrevocable = Math.min(state.leased.size(), irrevocableRanges(state));
-      bytes += state.heapBytes() - irrevocable * LeasedRangeSet.RANGE_BYTES;
-      bytes -=
-          state.changeBytes() + state.leased.takeTimes.heapBytes() + state.leased.takeIdBytes();
-      bytes -= state.scan == null ? 0 : state.scan.unevictableBytes();
-    }
-    return bytes;
+  private long evictableBytes(QueueState state) {
+    long excessRanges = Math.max(0, state.leased.size() - irrevocableRanges(state));
+    return state.dead.heapBytes() + excessRanges * LeasedRangeSet.RANGE_BYTES;
   }
 
   private boolean evictFrom(List<QueueKey> partitions, EnumSet<Eviction> types) {
-    partitions.sort(Comparator.comparingLong(key -> -states.get(key).heapBytes()));
     for (Eviction type : types) {
       for (QueueKey key : partitions) {
         QueueState state = states.get(key);

@@ -75,7 +75,10 @@ public sealed interface QueueResult {
     }
   }
 
-  /** A {@link Resend} changed nothing, because the limit on queue state leaves no space for it. */
+  /**
+   * The queue has no space for more requeued events. A {@link Resend} or {@link Backfill} has
+   * changed nothing. A redrive has returned the dead letters that fit, and left the others.
+   */
   @JsonTypeName("no_space")
   record NoSpace() implements QueueResult {}
 }

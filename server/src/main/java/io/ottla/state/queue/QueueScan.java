@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * unscanned ─┐            ┌─ no match, or a filter error ─▶ counted (not stored)
  *            ├─── scan ───┼─ its key has an unfinished event ─▶ blocked ─┐
- * redriven ──┘            └─ otherwise ─▶ untried ◀── that one finishes ─┘
+ * requeued ──┘            └─ otherwise ─▶ untried ◀── that one finishes ─┘
  * }</pre>
  *
  * <h2>Invariants</h2>
@@ -32,21 +32,17 @@ import org.jspecify.annotations.Nullable;
  *   <li>At most one event of a key is untried, leased or retrying, and exactly one if any is
  *       blocked.
  *   <li>The events of a key become deliverable in the order in which scans admitted them.
- *   <li>An admitted event is never evicted. Instead, scans admit only what fits.
  * </ul>
  *
  * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
  * ScanRules | long revision, errorsSinceMatch, lastErrorMs | ErrorRun
- * | boolean isAttached, hasUnadmittedEvents | blocked | rescan
+ * | boolean isAttached | blocked
  * | int count | count × (long keyHash, endOffset) | KeyChains, if ordered by key
  * }</pre>
  */
 final class QueueScan {
-  /** The space reserved for an admitted event, which may end up in a range of its own. */
-  private static final int EVENT_BYTES = 8;
-
   /**
    * An event without a delay is due from its admission, so that a backlog cannot starve delayed
    * events. That time is rounded down to this unit, so that adjacent events coalesce.
@@ -74,14 +70,8 @@ final class QueueScan {
   /** The partition's revision when this queue last attached, detached or got new rules. */
   long revision;
 
-  /** Whether events from before the queue had a filter may be pending. They remain evictable. */
-  boolean hasUnadmittedEvents;
-
   /** The events that wait for an earlier event of their key. */
   final PackedRangeSet blocked = new PackedRangeSet();
-
-  /** Events behind the cursor that must be scanned before any other, such as redriven ones. */
-  final PackedRangeSet rescan = new PackedRangeSet();
 
   /** Null unless the queue is ordered by key. */
   final @Nullable KeyChains keys;
@@ -127,7 +117,7 @@ final class QueueScan {
   }
 
   boolean needsOwnScan() {
-    return !isAttached || rescan.eventCount() > 0;
+    return !isAttached || state.requeued.eventCount() > 0;
   }
 
   /** Moves the cursor past events that do not match. */
@@ -135,7 +125,7 @@ final class QueueScan {
     if (offset > state.cursor.nextOffset()) {
       state.filtered +=
           offset - state.cursor.nextOffset() - state.cursor.excluded.remove(0, offset);
-      if (!rescan.overlaps(state.cursor.nextOffset(), offset)) {
+      if (!state.requeued.overlaps(state.cursor.nextOffset(), offset)) {
         state.rescheduled.remove(state.cursor.nextOffset(), offset);
       }
       state.cursor.moveTo(offset);
@@ -157,7 +147,7 @@ final class QueueScan {
       }
       if (match.offset() < clearedKeys.getOrDefault(match.keyHash(), 0L)) {
         cleared.add(DeliveryRange.unleased(match.offset(), match.offset() + 1, 0, 0));
-      } else if (admitted.size() < maxEvents && rescan.eventCount() == 0) {
+      } else if (admitted.size() < maxEvents && state.requeued.eventCount() == 0) {
         admitted.add(match);
       } else {
         endOffset = match.offset();
@@ -195,11 +185,12 @@ final class QueueScan {
   /** Counts the errors among the redriven events below an offset, and dead-letters those events. */
   private void deadLetterRescanErrors(List<ErrorRun> errors, long endOffset, long nowMs) {
     for (ErrorRun run : errors) {
-      if (run.end() <= endOffset && rescan.overlaps(run.first(), run.end())) {
-        for (DeliveryRange events : rescan.within(run.first(), run.end(), Integer.MAX_VALUE)) {
+      if (run.end() <= endOffset && state.requeued.overlaps(run.first(), run.end())) {
+        for (DeliveryRange events :
+            state.requeued.within(run.first(), run.end(), Integer.MAX_VALUE)) {
           state.deadLetter(events, "the filter failed on it");
         }
-        long count = rescan.remove(run.first(), run.end());
+        long count = state.requeued.remove(run.first(), run.end());
         state.filtered += count;
         state.filterErrors += count;
         lastErrorMs = nowMs;
@@ -220,15 +211,15 @@ final class QueueScan {
     }
   }
 
-  /** Like {@link #applyScan}, for the events in {@link #rescan} from an offset on. */
+  /** Like {@link #applyScan}, for the events in {@link QueueState#requeued} from an offset on. */
   void applyRescan(long fromOffset, QueueMatches found, long maxEvents, long nowMs) {
-    if (rescan.overlaps(0, fromOffset)) {
+    if (state.requeued.overlaps(0, fromOffset)) {
       return; // Lower offsets were redriven in the meantime, and must be admitted first.
     }
     long endOffset = found.endOffset();
     List<Match> admitted = new ArrayList<>();
     for (Match match : found.matches()) {
-      if (rescan.overlaps(match.offset(), match.offset() + 1)) {
+      if (state.requeued.overlaps(match.offset(), match.offset() + 1)) {
         if (admitted.size() == maxEvents) {
           endOffset = match.offset();
           break;
@@ -237,16 +228,15 @@ final class QueueScan {
       }
     }
     deadLetterRescanErrors(found.errors(), endOffset, nowMs);
-    rescan.extract(admitted.stream().mapToLong(Match::offset).toArray());
-    state.unmatched.addAll(rescan.within(fromOffset, endOffset, Integer.MAX_VALUE));
-    state.filtered += rescan.remove(fromOffset, endOffset);
+    state.requeued.extract(admitted.stream().mapToLong(Match::offset).toArray());
+    state.unmatched.addAll(state.requeued.within(fromOffset, endOffset, Integer.MAX_VALUE));
+    state.filtered += state.requeued.remove(fromOffset, endOffset);
     admit(admitted, nowMs);
     state.rescheduled.remove(fromOffset, Math.min(endOffset, nextOffset()));
   }
 
   /** Adds matches, which are in offset order, to the queue's unfinished events. */
   private void admit(List<Match> matches, long nowMs) {
-    hasUnadmittedEvents &= pendingEvents() > 0;
     List<DeliveryRange> deliverable = new ArrayList<>();
     List<DeliveryRange> waiting = new ArrayList<>();
     long admissionMs = QueueState.undelayedDueMs(state.untried, nowMs);
@@ -308,7 +298,7 @@ final class QueueScan {
 
   /** Returns whether no unscanned event of a key below an offset can still be admitted. */
   boolean isCleared(long keyHash, long endOffset) {
-    return rescan.eventCount() == 0
+    return state.requeued.eventCount() == 0
         && Math.max(nextOffset(), clearedKeys.getOrDefault(keyHash, 0L)) >= endOffset;
   }
 
@@ -328,22 +318,13 @@ final class QueueScan {
     state.dead.addAll(dead);
   }
 
-  /** Removes the blocked and redriven events in {@code [first, end)}, and returns their number. */
+  /** Removes the blocked events in {@code [first, end)}, and returns their number. */
   long removeWithin(long first, long end) {
     passTo(nextOffset());
     if (keys != null) {
       keys.finish(first, end);
     }
-    return blocked.remove(first, end) + rescan.remove(first, end);
-  }
-
-  /** Counts the events that are admitted and unfinished. */
-  long pendingEvents() {
-    return state.untried.eventCount()
-        + state.leased.eventCount()
-        + state.retrying.eventCount()
-        + state.suspects.eventCount()
-        + blocked.eventCount();
+    return blocked.remove(first, end);
   }
 
   /**
@@ -352,7 +333,7 @@ final class QueueScan {
    * reads ahead, the more events are blocked, and each of those costs several updates.
    */
   long wantedMatches(long nowMs) {
-    if (keys == null || state.leased.eventCount() == 0 || rescan.eventCount() > 0) {
+    if (keys == null || state.leased.eventCount() == 0 || state.requeued.eventCount() > 0) {
       return QueueState.NEVER;
     }
     long wanted = Math.max(MIN_READY_EVENTS, 2 * state.leased.eventCount());
@@ -366,33 +347,16 @@ final class QueueScan {
     return first != null && first.dueMs() <= nowMs;
   }
 
-  /** Returns the space reserved for the admitted events, whatever becomes of them. */
-  long reservedBytes() {
-    long events = pendingEvents();
-    return events == 0 ? 0 : PackedRangeSet.PAGE_BYTES + events * EVENT_BYTES + keyBytes();
-  }
-
-  /** Returns the most that one more event adds to {@link #reservedBytes}. */
+  /** Returns the most that one more event adds to {@link QueueState#pendingBytes}. */
   int maxEventBytes() {
-    return keys == null ? EVENT_BYTES : EVENT_BYTES + KeyChains.MAX_EVENT_BYTES;
-  }
-
-  /** Returns the part of {@link QueueState#heapBytes} that holds admitted, unleased events. */
-  long unevictableBytes() {
-    return hasUnadmittedEvents
-        ? 0
-        : state.untried.heapBytes()
-            + state.retrying.heapBytes()
-            + state.suspects.heapBytes()
-            + blocked.heapBytes()
-            + keyBytes();
+    return PackedRangeSet.RANGE_BYTES + (keys == null ? 0 : KeyChains.MAX_EVENT_BYTES);
   }
 
   long heapBytes() {
-    return blocked.heapBytes() + rescan.heapBytes() + keyBytes();
+    return blocked.heapBytes() + keyBytes();
   }
 
-  private long keyBytes() {
+  long keyBytes() {
     return keys == null ? 0 : keys.heapBytes() + (long) clearedKeys.size() * CLEARED_KEY_BYTES;
   }
 
@@ -403,9 +367,7 @@ final class QueueScan {
     out.putLong(lastErrorMs);
     ERRORS.write(lastErrors, out);
     out.putBoolean(isAttached);
-    out.putBoolean(hasUnadmittedEvents);
     blocked.writeTo(out);
-    rescan.writeTo(out);
     CLEARED_KEYS.write(clearedKeys, out);
     if (keys != null) {
       keys.writeTo(out);
@@ -420,9 +382,7 @@ final class QueueScan {
     scan.lastErrorMs = in.getLong();
     scan.lastErrors = ERRORS.read(in);
     scan.isAttached = in.get() != 0;
-    scan.hasUnadmittedEvents = in.get() != 0;
     scan.blocked.readFrom(in);
-    scan.rescan.readFrom(in);
     CLEARED_KEYS.read(in).forEach(scan::rememberCleared);
     if (scan.keys != null) {
       scan.keys.readFrom(in);

@@ -23,6 +23,12 @@ public final class QueueView {
   /** The maximum number of dead letter ranges that one query returns. */
   public static final int MAX_DEAD_RANGES = 1000;
 
+  /** A share grows without a signal when other queues shrink, so a full queue checks this often. */
+  private static final long SHARE_CHECK_MS = 1000;
+
+  /** Never modified. */
+  private static final PackedRangeSet NO_RANGES = new PackedRangeSet();
+
   final QueueState state;
   final DueIndex index;
   final QueueRules rules;
@@ -39,8 +45,10 @@ public final class QueueView {
    */
   final long endOffset;
 
-  /** The number of leased ranges at which takes stop. At least 1. */
-  final long maxLeasedRanges;
+  /** The requeued events that a take may get: none if scans admit them. */
+  final PackedRangeSet requeued;
+
+  final QueueMemory.Share share;
 
   /** The partition's log end offset. Only counts look beyond the last stable offset. */
   private long logEndOffset;
@@ -52,7 +60,7 @@ public final class QueueView {
       long nowMs,
       boolean hasClockStepped,
       long stableOffset,
-      long maxLeasedRanges) {
+      QueueMemory.Share share) {
     this.state = state;
     this.index = index;
     this.rules = rules;
@@ -60,14 +68,14 @@ public final class QueueView {
     this.hasClockStepped = hasClockStepped;
     this.stableOffset = stableOffset;
     this.endOffset = state.scan == null ? stableOffset : state.cursor.nextOffset();
-    this.maxLeasedRanges = maxLeasedRanges;
+    this.requeued = state.scan == null ? state.requeued : NO_RANGES;
+    this.share = share;
     this.logEndOffset = stableOffset;
   }
 
   /** Returns a view whose counts include the events from the last stable offset to this one. */
   public QueueView withLogEndOffset(long offset) {
-    var view =
-        new QueueView(state, index, rules, nowMs, hasClockStepped, stableOffset, maxLeasedRanges);
+    var view = new QueueView(state, index, rules, nowMs, hasClockStepped, stableOffset, share);
     view.logEndOffset = offset;
     return view;
   }
@@ -165,9 +173,9 @@ public final class QueueView {
     return range != null && range.first() <= ack.first() && range.lease() == ack.lease();
   }
 
-  /** Returns whether an unordered queue has an event that is due for its first delivery. */
+  /** Returns whether an unordered queue can deliver an event for the first time. */
   public boolean hasUntried() {
-    return !rules.ordered() && countReady(1) > 0;
+    return !rules.ordered() && countDeliverable(1) > 0;
   }
 
   /**
@@ -180,13 +188,20 @@ public final class QueueView {
 
   /**
    * Returns whether events may be waiting for a lease to end, apart from the queue's order: there
-   * are suspects, or half of the allowed leases are in use.
+   * are suspects, or half of the allowed leases or admissions are in use.
    */
   public boolean isLimitedByLeases() {
-    return 2L * state.leased.size() >= maxLeasedRanges || state.suspects.eventCount() > 0;
+    return 2L * state.leased.size() >= share.leasedRanges()
+        || (state.scan == null && state.leased.eventCount() >= admissibleEvents())
+        || state.suspects.eventCount() > 0;
   }
 
-  /** Returns the time until a take can make progress, which is zero or negative if it can now. */
+  /** Returns how many more events takes may admit. Negative if the queue exceeds its share. */
+  long admissibleEvents() {
+    return share.pendingEvents() - state.pendingEvents();
+  }
+
+  /** Returns the time until a take may make progress, which is zero or negative if it can now. */
   public long timeUntilDueMs() {
     if (hasClockStepped) {
       return 0;
@@ -194,16 +209,20 @@ public final class QueueView {
     if (rules.ordered()) {
       return Math.max(dueMs(lowestUnfinished()), state.leased.lastDueMs()) - nowMs;
     }
-    if (state.leased.size() >= maxLeasedRanges) {
+    if (state.leased.size() >= share.leasedRanges()) {
       return dueMs(state.leased.firstDue()) - nowMs;
+    }
+    long pendingDueMs = Math.min(dueMs(state.untried.firstDue()), dueMs(nextRetry()));
+    if (state.scan == null && admissibleEvents() <= 0) {
+      return Math.min(pendingDueMs - nowMs, SHARE_CHECK_MS);
     }
     if (state.cursor.nextOffset() < endOffset) {
       return 0;
     }
     Position skipped = state.cursor.earliestSkipped(index);
-    long untriedDueMs =
-        Math.min(skipped == null ? NEVER : skipped.dueMs(), dueMs(state.untried.firstDue()));
-    return Math.min(untriedDueMs, dueMs(nextRetry())) - nowMs;
+    long unadmittedDueMs =
+        Math.min(skipped == null ? NEVER : skipped.dueMs(), dueMs(requeued.firstDue()));
+    return Math.min(unadmittedDueMs, pendingDueMs) - nowMs;
   }
 
   /** Estimates how many workers could each receive an event now, up to {@code limit}. */
@@ -214,19 +233,37 @@ public final class QueueView {
     if (rules.ordered() || limit == 1) {
       return 1;
     }
-    long due = countReady(limit);
+    long due = countDeliverable(limit);
     due += state.leased.countDue(nowMs, limit - due);
     due += state.retrying.countDue(nowMs, limit - due);
     due += ifDue(nextSuspect()) == null ? 0 : 1;
     return Math.clamp(due, 1, limit);
   }
 
-  /** Counts the events that are due for their first delivery. May stop early at the limit. */
-  private long countReady(long limit) {
-    long ready =
+  /** Counts the events that takes can deliver for the first time. May stop early at the limit. */
+  private long countDeliverable(long limit) {
+    long count = Math.min(Math.max(0, admissibleEvents()), countUnadmittedDue(limit));
+    return count + state.untried.countDue(nowMs, limit - count);
+  }
+
+  /** Counts the due events that a take would have to admit. May stop early at the limit. */
+  private long countUnadmittedDue(long limit) {
+    long due =
         state.cursor.countBelow(index, endOffset)
             - state.cursor.countScheduled(index, endOffset, nowMs);
-    return ready + state.untried.countDue(nowMs, limit - ready);
+    return due + requeued.countDue(nowMs, limit - due);
+  }
+
+  /** Returns whether events wait for memory, which is not mostly used by events in flight. */
+  private boolean isStalled() {
+    boolean isWaiting =
+        scan()
+            .map(ScanView::isWaitingForMemory)
+            .orElseGet(
+                () -> !rules.ordered() && admissibleEvents() <= 0 && countUnadmittedDue(1) > 0);
+    return isWaiting
+        && ifDue(state.untried.firstDue()) == null
+        && 2 * state.leased.eventCount() < state.pendingEvents();
   }
 
   /** Returns the retrying or leased range that is due or expires first, or null. */
@@ -247,6 +284,7 @@ public final class QueueView {
         state.retrying.lowest(),
         state.suspects.lowest(),
         state.untried.lowest(),
+        requeued.lowest(),
         state.cursor.lowest(index, endOffset));
   }
 
@@ -284,7 +322,8 @@ public final class QueueView {
             state.leased.ceiling(0),
             state.retrying.lowest(),
             state.suspects.lowest(),
-            ifDue(state.untried.firstDue()));
+            ifDue(state.untried.firstDue()),
+            ifDue(requeued.firstDue()));
     if (taken != null) {
       offsets.add(taken.first());
     }
@@ -385,12 +424,15 @@ public final class QueueView {
   }
 
   public QueueCounts counts() {
-    long ready = countReady(NEVER);
+    long ready = countUnadmittedDue(NEVER) + state.untried.countDue(nowMs, NEVER);
     long expiredLeases = state.leased.countDue(nowMs, NEVER);
     return new QueueCounts(
         Math.max(0, ready - state.cursor.countGapsBelow(index, endOffset)),
         state.leased.eventCount() - expiredLeases,
-        state.cursor.countBelow(index, endOffset) + state.untried.eventCount() - ready,
+        state.cursor.countBelow(index, endOffset)
+            + requeued.eventCount()
+            + state.untried.eventCount()
+            - ready,
         state.retrying.eventCount() + state.suspects.eventCount() + expiredLeases,
         state.dead.eventCount(),
         state.accepted,
@@ -401,7 +443,8 @@ public final class QueueView {
         state.cancelled,
         state.discarded,
         scan().map(ScanView::counts).or(() -> ScanView.countsOfEarlierFilters(state)),
-        countUntaken(stableOffset, logEndOffset));
+        countUntaken(stableOffset, logEndOffset),
+        isStalled() ? 1 : 0);
   }
 
   /** Counts the unfinished events and dead letters below an offset. */
@@ -411,9 +454,9 @@ public final class QueueView {
     unfinished -= state.scan == null ? state.cursor.countGapsBelow(index, end) : 0;
     unfinished += state.leased.within(0, end).stream().mapToLong(DeliveryRange::count).sum();
     unfinished += countBelow(state.untried, end) + countBelow(state.retrying, end);
-    unfinished += countBelow(state.suspects, end);
+    unfinished += countBelow(state.suspects, end) + countBelow(state.requeued, end);
     if (state.scan != null) {
-      unfinished += countBelow(state.scan.blocked, end) + countBelow(state.scan.rescan, end);
+      unfinished += countBelow(state.scan.blocked, end);
     }
     return new JobCount(unfinished, countBelow(state.dead, end));
   }

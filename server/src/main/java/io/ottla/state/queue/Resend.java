@@ -4,6 +4,7 @@ import io.ottla.platform.codec.Kind;
 import io.ottla.state.queue.QueueResult.ResendResult;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Returns finished events and dead letters to a queue, with a new delivery count. Unfinished and
@@ -14,6 +15,13 @@ import java.util.List;
 @Kind(7)
 public record Resend(List<Long> offsets) implements QueueCommand {
   public static final int MAX_OFFSETS = 1000;
+
+  /** Returns the number of ranges of consecutive offsets. */
+  long countRanges() {
+    return IntStream.range(0, offsets.size())
+        .filter(i -> i == 0 || offsets.get(i) > offsets.get(i - 1) + 1)
+        .count();
+  }
 
   ResendResult applyTo(QueueState state, DueIndex index, long startOffset, long nowMs) {
     List<DeliveryRange> ranges = new ArrayList<>();
@@ -30,7 +38,7 @@ public record Resend(List<Long> offsets) implements QueueCommand {
     }
     ranges.forEach(range -> state.dead.remove(range.first(), range.end()));
     ranges.forEach(range -> state.unmatched.remove(range.first(), range.end()));
-    state.redriven().addAll(ranges);
+    state.requeued.addAll(ranges);
     ranges.forEach(range -> state.history.add(JobHistory.Type.REDRIVEN, range, nowMs, ""));
     return new ResendResult(returned, unfinished);
   }
@@ -52,7 +60,7 @@ public record Resend(List<Long> offsets) implements QueueCommand {
         || state.untried.overlaps(offset, end)
         || state.retrying.overlaps(offset, end)
         || state.suspects.overlaps(offset, end)
-        || (scan != null
-            && (scan.blocked.overlaps(offset, end) || scan.rescan.overlaps(offset, end)));
+        || state.requeued.overlaps(offset, end)
+        || (scan != null && scan.blocked.overlaps(offset, end));
   }
 }

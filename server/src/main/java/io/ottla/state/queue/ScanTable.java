@@ -157,7 +157,7 @@ public final class ScanTable {
     List<Request> detached = new ArrayList<>();
     Request rescan = null;
     for (QueueScan queue : selectRunnable(partition, endOffset)) {
-      if (queue.rescan.eventCount() == 0) {
+      if (queue.state.requeued.eventCount() == 0) {
         if (detached.isEmpty()) {
           partition.runnable.addLast(queue);
         }
@@ -190,7 +190,7 @@ public final class ScanTable {
       } else if (!hasSpace(queue)) {
         candidates.remove();
         partition.full.add(queue);
-      } else if (queue.rescan.eventCount() > 0
+      } else if (queue.state.requeued.eventCount() > 0
           || queue.nextOffset() < endOffset
           || (queue.nextOffset() == endOffset && partition.canAttach())) {
         selected.add(queue);
@@ -200,11 +200,12 @@ public final class ScanTable {
   }
 
   private boolean hasSpace(QueueScan queue) {
-    return memory.eventsToScan(queue) >= Math.clamp(queue.pendingEvents() / 4, 1, RESUME_EVENTS);
+    return memory.eventsToScan(queue)
+        >= Math.clamp(queue.state.pendingEvents() / 4, 1, RESUME_EVENTS);
   }
 
   private static Request rescanRequest(QueueScan queue) {
-    List<DeliveryRange> ranges = queue.rescan.within(0, NEVER, MAX_RESCAN_RANGES);
+    List<DeliveryRange> ranges = queue.state.requeued.within(0, NEVER, MAX_RESCAN_RANGES);
     long endOffset = ranges.getFirst().end();
     for (DeliveryRange range : ranges) {
       if (range.first() - endOffset <= MAX_RESCAN_GAP) {
@@ -271,8 +272,8 @@ public final class ScanTable {
    */
   public Set<QueueKey> takeChanged() {
     synchronized (lock) {
-      lowestFreeBytes = Math.min(lowestFreeBytes, memory.freeScanBytes());
-      if (memory.freeScanBytes() - lowestFreeBytes > memory.limitBytes / RECHECK_DIVISOR) {
+      lowestFreeBytes = Math.min(lowestFreeBytes, memory.freeSharedBytes());
+      if (memory.freeSharedBytes() - lowestFreeBytes > memory.limitBytes / RECHECK_DIVISOR) {
         recheckFull();
       }
       if (changed.isEmpty()) {
@@ -286,7 +287,7 @@ public final class ScanTable {
 
   /** Resumes the full queues for which other queues, or a higher limit, have made space. */
   void recheckFull() {
-    lowestFreeBytes = memory.freeScanBytes();
+    lowestFreeBytes = memory.freeSharedBytes();
     for (PartitionScan partition : partitions.values()) {
       for (QueueScan queue : partition.full.stream().filter(this::hasSpace).toList()) {
         onChange(queue.state);
@@ -328,8 +329,7 @@ public final class ScanTable {
     }
     if (queue == null) {
       queue = new QueueScan(state, partitionOf(key), key.sourceId(), rules);
-      queue.hasUnadmittedEvents = queue.pendingEvents() > 0;
-      queue.rescan.addAll(state.cursor.takeAllSkipped(index));
+      state.requeued.addAll(state.cursor.takeAllSkipped(index));
       state.scan = queue;
     }
     if (!queue.rules.equals(rules)) {
@@ -340,7 +340,6 @@ public final class ScanTable {
     queue.partition.detach(queue);
     if (!rules.needsScan()) {
       queue.partition.unschedule(queue);
-      state.untried.addAll(queue.rescan.within(0, NEVER, Integer.MAX_VALUE));
       state.scan = null;
       state.applyRescheduled(index);
     }
@@ -410,7 +409,7 @@ public final class ScanTable {
     if (queue == null) {
       return Optional.empty();
     }
-    boolean hasSpareMemory = memory.excessScanBytes() < 0;
+    boolean hasSpareMemory = memory.excessBytes() < 0;
     memory.release(key, queue.state);
     long count = queue.clearKey(keyHash, endOffset, hasSpareMemory, nowMs);
     memory.charge(key, queue.state);

@@ -27,8 +27,6 @@ public final class ScanView {
    * @param blocked the events that wait for an earlier event of their key
    * @param unscanned the new and redriven events that have not been examined yet
    * @param filtered the cumulative number of events that did not match, including aborted ones
-   * @param stalledPartitions the partitions in which unscanned events wait although no event is
-   *     ready, because events that cannot be delivered now fill the queue's share of memory
    * @param filterErrors the cumulative number of events on which the filter failed. They are not
    *     included in {@code filtered}
    * @param consecutiveErrors on how many of a partition's latest events it has failed, at most. If
@@ -41,12 +39,11 @@ public final class ScanView {
       long blocked,
       long unscanned,
       long filtered,
-      long stalledPartitions,
       long filterErrors,
       long consecutiveErrors,
       boolean hasEvaluatedAny,
       boolean keepsFailing) {
-    public static final ScanCounts NONE = new ScanCounts(0, 0, 0, 0, 0, 0, false, false);
+    public static final ScanCounts NONE = new ScanCounts(0, 0, 0, 0, 0, false, false);
 
     /** See {@link QueueState.QueueCounts#filterFails}. */
     boolean filterFails(boolean hasMatchedAny) {
@@ -59,7 +56,6 @@ public final class ScanView {
           blocked + other.blocked,
           unscanned + other.unscanned,
           filtered + other.filtered,
-          stalledPartitions + other.stalledPartitions,
           filterErrors + other.filterErrors,
           Math.max(consecutiveErrors, other.consecutiveErrors),
           hasEvaluatedAny || other.hasEvaluatedAny,
@@ -107,24 +103,29 @@ public final class ScanView {
   }
 
   private long countUnscanned(long endOffset) {
-    return Math.max(0, endOffset - scan.examinedOffset()) + scan.rescan.eventCount();
+    return Math.max(0, endOffset - scan.examinedOffset()) + scan.state.requeued.eventCount();
   }
 
-  ScanCounts counts() {
+  /** Returns whether unscanned events wait for memory. */
+  boolean isWaitingForMemory() {
+    return isFull() && countUnscannedJobs() > 0;
+  }
+
+  private long countUnscannedJobs() {
     PackedRangeSet excluded = scan.state.cursor.excluded;
     long excludedAhead =
         excluded.eventCount() - excluded.countBelow(scan.examinedOffset(), Long.MIN_VALUE);
-    long unscanned = Math.max(0, countUnscanned(stableOffset) - excludedAhead);
-    boolean isMostlyLeased = 2 * scan.state.leased.eventCount() >= scan.pendingEvents();
-    boolean isStalled = unscanned > 0 && isFull() && !scan.hasReadyEvent(nowMs) && !isMostlyLeased;
+    return Math.max(0, countUnscanned(stableOffset) - excludedAhead);
+  }
+
+  ScanCounts counts() {
     ErrorRun errors = scan.lastErrors;
     boolean endsWithErrors = errors.count() > 0 && errors.end() >= scan.examinedOffset();
     long evaluatedEnd = endsWithErrors ? errors.first() : scan.examinedOffset();
     return new ScanCounts(
         scan.blocked.eventCount(),
-        unscanned,
+        countUnscannedJobs(),
         Math.max(0, scan.passedOver() - scan.state.filterErrors),
-        isStalled ? 1 : 0,
         scan.state.filterErrors,
         Math.max(endsWithErrors ? errors.count() : 0, errorsOutsideLastRun()),
         evaluatedEnd > scan.state.filters.currentFrom(),
@@ -154,7 +155,7 @@ public final class ScanView {
     long filtered = Math.max(0, state.filtered - state.filterErrors);
     return filtered + state.filterErrors == 0
         ? Optional.empty()
-        : Optional.of(new ScanCounts(0, 0, filtered, 0, state.filterErrors, 0, true, false));
+        : Optional.of(new ScanCounts(0, 0, filtered, state.filterErrors, 0, true, false));
   }
 
   /** Returns the latest error of the current filter, if it has had any. */

@@ -132,9 +132,10 @@ public final class ScheduleTable {
     }
     QueueKey key = overdue.get(Math.floorMod(nowMs / SWEEP_INTERVAL_MS, overdue.size()));
     QueueState state = states.get(key);
-    long maxRanges = PackedRangeSet.capacityOf(memory.spareBytes());
+    long freeBytes = memory.shareOf(state).requeuedBytes() - state.requeued.heapBytes();
+    long maxRanges = PackedRangeSet.capacityOf(Math.min(freeBytes, memory.spareBytes()));
     memory.release(key, state);
-    state.untried.addAll(state.cursor.takeAllDueSkipped(index, nowMs, maxRanges));
+    state.requeued.addAll(state.cursor.takeAllDueSkipped(index, nowMs, maxRanges));
     memory.charge(key, state);
   }
 

@@ -17,9 +17,15 @@ public final class StateUsages {
 
   /** Returns the estimated heap usage of queue state and scheduled events together. */
   public static long heapBytes(QueueTable queues) {
+    return usedBytes(queues, StateKind.QUEUE_STATE) + usedBytes(queues, StateKind.SCHEDULED_EVENTS);
+  }
+
+  /** Returns the estimated heap usage of one of those two kinds. */
+  public static long usedBytes(QueueTable queues, StateKind kind) {
     var report = new UsageReport();
     queues.reportUsage(report);
     return report.summarize(StateKind.Scope.DATA_GROUP, StateLimits.UNLIMITED).stream()
+        .filter(usage -> usage.kind() == kind)
         .mapToLong(StateUsage::used)
         .sum();
   }

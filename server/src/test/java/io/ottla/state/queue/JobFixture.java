@@ -43,7 +43,7 @@ final class JobFixture {
   /** The sum of the steps of the wall clock, which is {@link #nowMs}. */
   private long skewMs;
 
-  private final StateLimits limits;
+  private StateLimits limits;
   private final List<Long> publishedDueTimes = new ArrayList<>();
   private final Set<Long> erased = new HashSet<>();
   private long lastLease;
@@ -57,6 +57,16 @@ final class JobFixture {
 
   private QueueTable newTable() {
     return new QueueTable(() -> limits, () -> 1);
+  }
+
+  void setLimit(long limitBytes) {
+    limits = limits.with(StateKind.QUEUE_STATE, limitBytes);
+    advance(0);
+  }
+
+  /** Returns the usage of queue state, without that of scheduled events. */
+  long usedBytes() {
+    return StateUsages.usedBytes(table, StateKind.QUEUE_STATE);
   }
 
   static long keyOf(long offset) {
@@ -130,7 +140,7 @@ final class JobFixture {
     if (scan == null) {
       return;
     }
-    DeliveryRange rescan = scan.rescan.lowest();
+    DeliveryRange rescan = scan.state.requeued.lowest();
     long from = rescan == null ? scan.nextOffset() : rescan.first();
     long end = Math.min(from + maxEvents, endOffset());
     List<Scan.Match> matches =

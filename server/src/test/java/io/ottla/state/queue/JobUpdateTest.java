@@ -10,6 +10,7 @@ import io.ottla.state.queue.QueueActivity.Throughput;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.List;
 import java.util.Optional;
@@ -105,7 +106,11 @@ class JobUpdateTest {
       queue.ack(new Ack(AckType.POSTPONE, offset + 1, offset, offset + 1, 60_000, ""));
     }
 
-    assertThat(queue.query(QueueView::counts).scheduled()).isEqualTo(count);
+    QueueCounts counts = queue.query(QueueView::counts);
+    assertThat(counts.scheduled() + counts.ready()).isEqualTo(count);
+    assertThat(counts.stalledPartitions()).isOne();
+    assertThat(queue.change(count - 1, queue.nowMs + 1)).as("postponing a further job").isFalse();
+    assertThat(queue.change(count - 1, NEVER)).as("cancelling it").isTrue();
   }
 
   @Test

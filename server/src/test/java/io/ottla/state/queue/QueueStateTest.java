@@ -52,7 +52,7 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, 0, Optional.empty(), 0));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, 0, Optional.empty(), 0, 0));
   }
 
   @ParameterizedTest
@@ -106,7 +106,7 @@ class QueueStateTest {
 
     assertThat(worker.apply(take).delivered()).isEqualTo(first);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty(), 0));
+        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0));
   }
 
   @Test
@@ -169,7 +169,7 @@ class QueueStateTest {
     assertThat(table.schedules().checkSchedule(TOPIC, 100)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, 0, Optional.empty(), 0));
+        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0));
   }
 
   @Test
@@ -219,7 +219,7 @@ class QueueStateTest {
     table.trim(TOPIC, 0, endOffset);
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, 0, Optional.empty(), 0));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, 0, Optional.empty(), 0, 0));
     assertThat(StateUsages.heapBytes(table)).isZero();
   }
 
@@ -240,26 +240,92 @@ class QueueStateTest {
   }
 
   @Test
-  void onlyTheLargestQueueDropsEventsAtTheLimitAndItStillMakesProgress() {
+  void queueAtItsShareStallsAloneAndResumesWhenItsRetriesSucceed() {
     setLimit(8000);
-    Worker small = new Worker(2);
-    endOffset = 200;
-    small.process(1, QueueStateTest::failEveryOther);
-
+    Worker other = new Worker(2);
     endOffset = 6000;
+
     worker.process(1, QueueStateTest::failEveryOther);
-    small.process(100, _ -> AckType.ACCEPT);
+    other.process(100, _ -> AckType.ACCEPT);
 
     QueueCounts counts = worker.counts();
-    assertThat(counts.accepted()).isEqualTo(3000);
-    assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.retrying());
-    assertThat(small.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 100, 0, 5900, 100, 0, 0, 0, 0, 0, Optional.empty(), 0));
+    assertThat(counts.stalledPartitions()).isOne();
+    assertThat(counts.unfinished()).isEqualTo(6000 - counts.accepted());
+    assertThat(worker.inspect(QueueView::hasUntried)).isFalse();
+    assertThat(other.counts().accepted()).isEqualTo(6000);
     assertThat(StateUsages.heapBytes(table)).isLessThanOrEqualTo(8000);
+    advance(HOUR_MS);
+    worker.process(100, _ -> AckType.ACCEPT);
+    assertThat(worker.counts().accepted()).isEqualTo(6000);
   }
 
   @Test
-  void reasonsOfAllQueuesAreEvictedBeforeAnyEventIsDropped() {
+  void workersOfAStalledQueueNoticeTheSpaceThatAnotherOneFrees() {
+    setLimit(8000);
+    rules = new QueueRules(1000, new RetryPolicy(5, 3_600_000, 3_600_000), false, 0);
+    Worker other = new Worker(2);
+    endOffset = 1000;
+    other.process(10, _ -> AckType.RELEASE);
+    worker.process(10, _ -> AckType.RELEASE);
+    assertThat(worker.inspect(QueueView::timeUntilDueMs)).isBetween(1L, 1000L);
+
+    table.apply(other.key, new QueueCommand.Close(), 0, endOffset);
+
+    assertThat(worker.take(10)).isNotEmpty();
+  }
+
+  @Test
+  void oldestDeadLettersAreDroppedAndStallNothing() {
+    setLimit(8000);
+    endOffset = 6000;
+
+    worker.process(1, QueueStateTest::rejectEveryOther);
+
+    QueueCounts counts = worker.counts();
+    assertThat(counts.accepted()).isEqualTo(3000);
+    assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.dead());
+    assertThat(worker.inspect(view -> view.deadLettersFrom(0)).getFirst().first())
+        .isEqualTo(2 * counts.dropped());
+  }
+
+  @Test
+  void redrivenBacklogMayExceedTheShareAndThenFailJobByJob() {
+    setLimit(8000);
+    endOffset = 100_000;
+    worker.process(1000, _ -> AckType.REJECT);
+
+    worker.ack(new Ack(AckType.REDRIVE, 0, 0, endOffset));
+    worker.process(1, QueueStateTest::failEveryOther);
+
+    assertThat(worker.counts().stalledPartitions()).isOne();
+    assertThat(StateUsages.heapBytes(table)).isLessThanOrEqualTo(8000);
+    advance(HOUR_MS);
+    worker.process(1000, _ -> AckType.ACCEPT);
+    assertThat(worker.counts().accepted()).isEqualTo(100_000);
+  }
+
+  @Test
+  void firstFilterWaitsWhileTheSkippedEventsOfAnotherQueueExceedTheLimit() {
+    setLimit(1000);
+    Worker other = new Worker(2);
+    for (int i = 0; i < 500; i++) {
+      schedule(HOUR_MS);
+      endOffset++;
+    }
+    List.of(worker, other).forEach(each -> each.process(10, _ -> AckType.ACCEPT));
+    var filter = new QueueCommand.Open(0, false, QueueState.NEVER, 1, new ScanRules("true", false));
+    assertThat(table.checkOpen(other.key, filter)).isEmpty();
+
+    table.apply(other.key, filter, 0, endOffset);
+
+    assertThat(other.counts().unfinished()).isEqualTo(500);
+    assertThat(table.checkOpen(worker.key, filter)).isPresent();
+    table.apply(other.key, new QueueCommand.Close(), 0, endOffset);
+    assertThat(table.checkOpen(worker.key, filter)).isEmpty();
+  }
+
+  @Test
+  void reasonsOfAllQueuesAreEvictedBeforeAnyDeadLetterIsDropped() {
     setLimit(20_000);
     endOffset = 3000;
     for (long sourceId = 2; sourceId < 6; sourceId++) {
@@ -270,9 +336,9 @@ class QueueStateTest {
       }
     }
 
-    worker.process(1, QueueStateTest::failEveryOther);
+    worker.process(1, QueueStateTest::rejectEveryOther);
 
-    assertThat(worker.counts().retrying()).isEqualTo(1500);
+    assertThat(worker.counts().dead()).isEqualTo(1500);
   }
 
   @Test
@@ -280,7 +346,7 @@ class QueueStateTest {
     setLimit(10_000);
     LongStream.range(2, 20).forEach(Worker::new);
     endOffset = 6000;
-    worker.process(1, range -> range.first() % 2 == 0 ? AckType.REJECT : AckType.ACCEPT);
+    worker.process(1, QueueStateTest::rejectEveryOther);
     endOffset += 10;
 
     worker.processConcurrently(10);
@@ -298,7 +364,7 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, 0, Optional.empty(), 0));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0));
   }
 
   @Test
@@ -315,16 +381,29 @@ class QueueStateTest {
 
   @Test
   @Tag("merge")
-  void manyQueuesOfOneOwnerCostAnotherOwnerNoEvents() {
+  void manyQueuesOfOneOwnerCostAnotherOwnerNoDeadLetters() {
     setLimit(32_000);
     endOffset = 2000;
-    worker.process(1, QueueStateTest::failEveryOther);
+    worker.process(1, QueueStateTest::rejectEveryOther);
     List<Worker> others = workersOfAnotherOwner(20);
 
-    others.forEach(other -> other.process(1, QueueStateTest::failEveryOther));
+    others.forEach(other -> other.process(1, QueueStateTest::rejectEveryOther));
 
     assertThat(others).anyMatch(other -> other.counts().dropped() > 0);
-    assertThat(worker.counts().retrying()).isEqualTo(1000);
+    assertThat(worker.counts().dead()).isEqualTo(1000);
+  }
+
+  @Test
+  void stalledQueuesOfOneOwnerLeaveAnotherOwnerSpaceForRetries() {
+    setLimit(32_000);
+    endOffset = 10_000;
+    List<Worker> others = workersOfAnotherOwner(20);
+    others.forEach(other -> other.process(100, _ -> AckType.RELEASE));
+
+    worker.process(10, range -> range.first() < 150 ? AckType.RELEASE : AckType.ACCEPT);
+
+    assertThat(others).allMatch(other -> other.counts().stalledPartitions() == 1);
+    assertThat(worker.counts().accepted()).isEqualTo(9850);
   }
 
   @Test
@@ -365,7 +444,7 @@ class QueueStateTest {
 
   @Test
   void leasesOfOneQueueAreBoundedAndLeaveSpaceForAnother() {
-    setLimit(64_000);
+    setLimit(80_000);
     Worker other = new Worker(2);
     endOffset = 10_000;
     long lease = worker.take(2000).getFirst().lease();
@@ -373,7 +452,7 @@ class QueueStateTest {
     for (int offset = 0; offset < 2000; offset += 2) {
       worker.ack(new Ack(AckType.ACCEPT, lease, offset, offset + 1L));
       worker.take(1);
-      assertThat(StateUsages.heapBytes(table)).isLessThanOrEqualTo(64_000);
+      assertThat(StateUsages.heapBytes(table)).isLessThanOrEqualTo(80_000);
     }
 
     assertThat(worker.take(1)).isEmpty();
@@ -383,18 +462,18 @@ class QueueStateTest {
 
   @Tag("soak")
   @Test
-  void twoMebibytesHoldThreeHundredThousandScatteredFailures() {
-    endOffset = 600_000;
+  void twoMebibytesHoldOneHundredThousandScatteredFailures() {
+    endOffset = 200_000;
 
     worker.process(1, QueueStateTest::failEveryOther);
 
-    assertThat(worker.counts().retrying()).isEqualTo(300_000);
+    assertThat(worker.counts().retrying()).isEqualTo(100_000);
   }
 
   /** One delivery fails every millisecond, and half of them are retries. */
   @Tag("soak")
   @Test
-  void twoMebibytesHoldOutageOverBacklogOfOneMillion() {
+  void outageOverBacklogOfOneMillionLosesNothing() {
     endOffset = 1_000_000;
 
     for (int i = 0; i < 2_000_000; i++) {
@@ -402,7 +481,8 @@ class QueueStateTest {
       worker.take(1).forEach(range -> worker.ack(ackOf(AckType.RELEASE, range)));
     }
 
-    assertThat(worker.counts().retrying()).isEqualTo(1_000_000);
+    assertThat(worker.counts().unfinished()).isEqualTo(1_000_000);
+    assertThat(StateUsages.heapBytes(table)).isLessThanOrEqualTo(2 << 20);
   }
 
   @Test
@@ -415,7 +495,7 @@ class QueueStateTest {
     table.apply(worker.key, Opens.of(6, true, 1), 1, endOffset);
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(4, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 3, Optional.empty(), 0));
+        .isEqualTo(new QueueCounts(4, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 3, Optional.empty(), 0, 0));
     QueueTable restarted = new QueueTable(() -> limits, () -> 10);
     restarted.load(table.toBytes());
     assertThat(restarted.lossesBySource()).containsEntry(1L, new QueueTable.Losses(1, 0, nowMs));
@@ -423,6 +503,10 @@ class QueueStateTest {
 
   private static AckType failEveryOther(DeliveryRange range) {
     return range.first() % 2 == 0 ? AckType.RELEASE : AckType.ACCEPT;
+  }
+
+  private static AckType rejectEveryOther(DeliveryRange range) {
+    return range.first() % 2 == 0 ? AckType.REJECT : AckType.ACCEPT;
   }
 
   private static Ack ackOf(AckType type, DeliveryRange range) {

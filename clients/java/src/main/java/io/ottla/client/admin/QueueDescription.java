@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param unscanned the number of events whose key and filter have not been examined yet
  * @param dead the number of dead-lettered events
  * @param expired the total of unfinished events and dead letters removed from their topic
- * @param dropped the total of unfinished events and dead letters evicted at the server's limit
+ * @param dropped the total of dead letters evicted at the server's limit
  * @param discarded the total of unfinished events and dead letters that requests have given up
  * @param filterErrors the total of events that were skipped because the filter failed on them
  * @param lastFilterError the latest error of the current filter; null if it has had none

@@ -112,8 +112,8 @@ public enum Metric {
   QUEUE_STALLED(
       GAUGE,
       "ottla_queue_stalled_partitions",
-      "[experimental] Partitions in which undeliverable events prevent a queue from scanning"
-          + " further events.",
+      "[experimental] Partitions in which undeliverable events prevent a queue from starting"
+          + " further jobs.",
       "cluster",
       "queue"),
   QUEUE_CONDITION(
@@ -128,7 +128,7 @@ public enum Metric {
       "ottla_queue_outcomes_total",
       "[stable] Queue events by outcome: accepted, filtered, filter_error, failed, cancelled,"
           + " discarded, expired (removed from the topic unfinished), aborted (part of an aborted"
-          + " transaction) or dropped (at the queue_state limit).",
+          + " transaction) or dropped (a dead letter, at the queue_state limit).",
       "cluster",
       "queue",
       "outcome"),

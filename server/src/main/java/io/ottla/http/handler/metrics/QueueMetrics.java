@@ -120,10 +120,10 @@ final class QueueMetrics {
       ScanCounts scan = counts.scan().get();
       addEvents(label, "unscanned", scan.unscanned());
       addCondition(queue, label, QueueHealth.FILTER_FAILING, counts.filterFails());
-      long stalled = scan.stalledPartitions();
-      String stalledLabel = stalled > 0 ? labelWith("stalled", queue, label) : label;
-      scrape.add(Metric.QUEUE_STALLED, stalled, cluster.name(), stalledLabel);
     }
+    long stalled = counts.stalledPartitions();
+    String stalledLabel = stalled > 0 ? labelWith("stalled", queue, label) : label;
+    scrape.add(Metric.QUEUE_STALLED, stalled, cluster.name(), stalledLabel);
   }
 
   private void addCondition(ServedQueue queue, String label, QueueHealth health, boolean applies) {

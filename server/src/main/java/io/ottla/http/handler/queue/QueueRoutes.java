@@ -165,7 +165,7 @@ public final class QueueRoutes {
           counts.dropped(),
           counts.scanOrNone().filtered(),
           counts.scanOrNone().filterErrors(),
-          counts.scanOrNone().stalledPartitions() > 0,
+          counts.stalledPartitions() > 0,
           queue.oldestPendingTime());
     }
   }

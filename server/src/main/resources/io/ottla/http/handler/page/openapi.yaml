@@ -3642,7 +3642,9 @@ paths:
       x-stability: stable
       x-selectors: [id, offset, events, state, key, key_base64, filter, error, all]
       summary: Redeliver dead letters
-      description: Repeat the request with `cursor` until `next_cursor` is null. With `all`, one request suffices.
+      description: |
+        Repeat the request with `cursor` until `next_cursor` is null. With `all`, one request suffices.
+        After `429`, the dead letters that did not fit remain. Repeat the request once the others are delivered.
       requestBody:
         required: true
         content:
@@ -3660,6 +3662,7 @@ paths:
         '403': {$ref: '#/components/responses/Forbidden'}
         '404': {$ref: '#/components/responses/JobNotFound'}
         '409': {$ref: '#/components/responses/JobConflict'}
+        '429': {$ref: '#/components/responses/TooManyJobChanges'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -5994,7 +5997,7 @@ components:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [job_not_waiting, transaction_open]
     TooManyJobChanges:
-      description: '`too_many_queues`: changed jobs have reached their share of the `queue_state` limit'
+      description: '`too_many_queues`: changed, redriven or retrying jobs have reached their share of the `queue_state` limit'
       content:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
@@ -8141,12 +8144,12 @@ components:
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped offsets whose events were aborted or had been erased, type: integer, format: int64}
-        dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        dropped: {description: Dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
-        stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
+        stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
@@ -8179,12 +8182,12 @@ components:
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped offsets whose events were aborted or had been erased, type: integer, format: int64}
-        dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        dropped: {description: Dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
-        stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
+        stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
 
     QueueFilter:
@@ -8623,12 +8626,12 @@ components:
         discarded: {description: Unfinished events and dead letters that a request has given up, type: integer, format: int64}
         expired: {description: 'Unfinished events and dead letters lost to retention, deletion or damage', type: integer, format: int64}
         aborted: {description: Skipped offsets whose events were aborted or had been erased, type: integer, format: int64}
-        dropped: {description: Unfinished events and dead letters evicted at the `queue_state` limit, type: integer, format: int64}
+        dropped: {description: Dead letters evicted at the `queue_state` limit, type: integer, format: int64}
         blocked: {description: Events that wait for an earlier event of their key or for an open transaction, type: integer, format: int64}
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
-        stalled: {description: Whether undeliverable events fill the queue's memory so that unscanned events must wait, type: boolean}
+        stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
         oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}

@@ -140,7 +140,7 @@ class PartitionScannerTest {
     partition.failOver(false);
 
     assertThat(partition.counts(1).scanOrNone())
-        .isEqualTo(new ScanCounts(0, 0, 1, 0, 4, 1, true, true));
+        .isEqualTo(new ScanCounts(0, 0, 1, 4, 1, true, true));
   }
 
   @Test
@@ -240,7 +240,7 @@ class PartitionScannerTest {
     partition.scan();
 
     assertThat(partition.counts(1).scanOrNone())
-        .isEqualTo(new ScanCounts(0, 0, 0, 0, 1, 0, false, true));
+        .isEqualTo(new ScanCounts(0, 0, 0, 1, 0, false, true));
     assertThat(partition.counts(1).dead()).isOne();
   }
 
@@ -312,7 +312,7 @@ class PartitionScannerTest {
     busy.scan();
 
     assertThat(busy.counts(1).ready()).isBetween(100L, 1000L);
-    assertThat(busy.counts(1).scanOrNone().stalledPartitions()).isZero();
+    assertThat(busy.counts(1).stalledPartitions()).isZero();
     assertThat(busy.drain(1)).hasSize(1999);
   }
 
@@ -344,7 +344,7 @@ class PartitionScannerTest {
     assertThat(partition.drain(2)).containsExactly(2000L);
     var counts = partition.counts(1).scanOrNone();
     List<BlockedKey> keys = partition.query(1, view -> view.scan().orElseThrow().blockedKeys());
-    assertThat(counts.stalledPartitions()).isOne();
+    assertThat(partition.counts(1).stalledPartitions()).isOne();
     assertThat(keys).containsExactly(new BlockedKey(0, counts.blocked()));
 
     partition.apply(1, new QueueCommand.ClearKey(Scan.hashKey(UTF_8.encode("hot"))));
@@ -383,7 +383,7 @@ class PartitionScannerTest {
 
     assertThat(partition.drain(5)).containsExactly(603L);
     assertThat(partition.counts(1).scanOrNone().unscanned()).isPositive();
-    assertThat(partition.counts(1).scanOrNone().stalledPartitions()).isZero();
+    assertThat(partition.counts(1).stalledPartitions()).isZero();
     assertThat(partition.drain(1)).hasSize(600).isSorted();
   }
 
