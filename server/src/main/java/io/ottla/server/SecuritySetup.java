@@ -13,7 +13,7 @@ import io.ottla.security.authentication.Authenticator;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
 import io.ottla.security.authentication.RateLimits;
-import io.ottla.security.oidc.IdentityProvider;
+import io.ottla.security.oidc.JwtAuthenticator;
 import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.security.tls.TlsFiles;
 import io.ottla.security.tls.TlsIdentity;
@@ -88,8 +88,14 @@ final class SecuritySetup implements AutoCloseable {
       authenticators.add(registry);
       tokens = Optional.of(new Tokens(file, clock));
     }
-    providerConfig(configuration)
-        .ifPresent(config -> authenticators.add(new IdentityProvider(config, clock)));
+    List<ProviderConfig> providers =
+        configuration.identityProviders().stream().map(SecuritySetup::providerConfig).toList();
+    if (!providers.isEmpty()) {
+      JwtAuthenticator jwts = new JwtAuthenticator(providers, clock);
+      resources.add(jwts);
+      authenticators.add(jwts);
+      jwts.start();
+    }
     Optional<TlsIdentity> tls = startTls(configuration);
     peerTls = loadPeerTls(configuration);
     Optional<ClientCertificates> certificates =
@@ -131,18 +137,14 @@ final class SecuritySetup implements AutoCloseable {
     return filters;
   }
 
-  private static Optional<ProviderConfig> providerConfig(Configuration configuration) {
-    return configuration
-        .find(Settings.OIDC_ISSUER)
-        .map(
-            issuer ->
-                new ProviderConfig(
-                    issuer,
-                    configuration.get(Settings.OIDC_AUDIENCE),
-                    configuration.find(Settings.OIDC_KEYS),
-                    configuration.get(Settings.OIDC_CLAIM),
-                    configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of()),
-                    configuration.find(Settings.OIDC_RATE_LIMITS).orElse(RateLimits.NONE)));
+  private static ProviderConfig providerConfig(Configuration configuration) {
+    return new ProviderConfig(
+        configuration.get(Settings.OIDC_ISSUER),
+        configuration.get(Settings.OIDC_AUDIENCE),
+        configuration.find(Settings.OIDC_KEYS),
+        configuration.get(Settings.OIDC_CLAIM),
+        configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of()),
+        configuration.find(Settings.OIDC_RATE_LIMITS).orElse(RateLimits.NONE));
   }
 
   private Optional<TlsIdentity> startTls(Configuration configuration) throws IOException {

@@ -124,8 +124,10 @@ final class TokenSynchronizer implements TokenReplicator, AutoCloseable {
   public boolean replace(TokenSet expected, TokenSet updated) throws IOException {
     if (updated.text().length() > MAX_CHARS) {
       throw new ServiceException(
-          ErrorCode.TOKEN_EXISTS,
-          "the token file would be too large to replicate: revoke some tokens first");
+          ErrorCode.TOO_MANY_TOKENS,
+          "the token file would be too large to replicate, so nothing has changed: revoke some"
+              + " tokens first. If that fails too, use ottla token revoke --token-file on this"
+              + " node");
     }
     try {
       if (!executor.submit(() -> commitIfUnchanged(expected, updated)).get()) {

@@ -113,7 +113,7 @@ class SecuritySetupTest {
     }
   }
 
-  private static Admin adminWith(InProcessServer server, String token) {
+  static Admin adminWith(InProcessServer server, String token) {
     String login =
         "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"any\""
             + " password=\"%s\";".formatted(token);

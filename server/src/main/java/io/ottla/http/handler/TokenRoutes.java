@@ -156,9 +156,11 @@ public final class TokenRoutes {
     try {
       tokens.revoke(request.pathParameter(0));
     } catch (ServiceException e) {
-      // This may be the retry of an incomplete revocation, to which 404 would signal success.
-      requirePropagated();
-      throw new ServiceException(ErrorCode.TOKEN_NOT_FOUND, e.getMessage());
+      if (e.error().code() == ErrorCode.TOKEN_NOT_FOUND) {
+        // This may be the retry of an incomplete revocation, to which 404 would signal success.
+        requirePropagated();
+      }
+      throw e;
     } catch (NotCommittedException e) {
       throw notCommitted(
           e, "if the token is not listed, a retry shows whether all nodes reject it");

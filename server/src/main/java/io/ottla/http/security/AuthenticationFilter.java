@@ -82,8 +82,9 @@ public final class AuthenticationFilter implements AutoCloseable {
    *
    * @param urlToken the {@code access_token} parameter. It takes precedence over the header, in
    *     which a browser may send credentials that it has cached
-   * @throws ServiceException with status 401 if the credentials are missing or invalid, 429 if the
-   *     principal has exceeded a quota, or 503 if this node is isolated and cannot verify the token
+   * @throws ServiceException with status 401 if the credentials are missing or invalid, 403 if a
+   *     JWT grants nothing, 429 if the principal has exceeded a quota, or 503 if this node cannot
+   *     verify the token now
    */
   public Principal authenticate(
       Route route, RequestHeaders headers, Optional<String> urlToken, MonitoredClient client)
@@ -134,9 +135,13 @@ public final class AuthenticationFilter implements AutoCloseable {
     }
     Optional<String> credentials = urlToken.or(() -> Credentials.of(headers));
     List<X509Certificate> chain = client.connection().certificates();
-    return credentials.isPresent() || chain.isEmpty()
-        ? credentials.flatMap(authenticators::authenticate)
-        : authenticators.authenticate(chain);
+    try {
+      return credentials.isPresent() || chain.isEmpty()
+          ? credentials.map(authenticators::authenticate)
+          : authenticators.authenticate(chain);
+    } catch (ServiceException e) {
+      return Optional.empty();
+    }
   }
 
   private Session authenticateToken(
@@ -144,16 +149,19 @@ public final class AuthenticationFilter implements AutoCloseable {
       throws InterruptedException {
     boolean isForIsolatedNodes = route.servedBy() == Route.ServedBy.ANY_NODE_EVEN_IF_ISOLATED;
     boolean needsCurrentTokens = !isForIsolatedNodes || !route.method().equals("GET");
-    Principal principal = authenticators.authenticate(credentials).orElse(null);
-    if (principal == null) {
+    Principal principal;
+    try {
+      principal = authenticators.authenticate(credentials);
+    } catch (ServiceException e) {
+      if (e.error().code().retriable()) {
+        throw cannotVerify(e, headers);
+      }
       boolean mayBeNew = needsCurrentTokens && authenticators.mayLackCredentials();
       Thread.sleep(failureDelay(client));
-      throw mayBeNew
-          ? cannotVerify(headers)
-          : unauthenticated("The token is unknown, revoked or expired.");
+      throw mayBeNew ? cannotVerify(isolated(), headers) : e;
     }
     if (needsCurrentTokens && authenticators.mayBeRevoked(principal)) {
-      throw cannotVerify(headers);
+      throw cannotVerify(isolated(), headers);
     }
     if (isForIsolatedNodes) {
       return new Session(principal, () -> authenticators.isStillValid(principal));
@@ -163,11 +171,15 @@ public final class AuthenticationFilter implements AutoCloseable {
         () -> authenticators.isStillValid(principal) && !authenticators.mayBeRevoked(principal));
   }
 
-  private static ServiceException cannotVerify(RequestHeaders headers) {
+  private static ServiceException cannotVerify(ServiceException cause, RequestHeaders headers) {
     if (headers.list("Accept").contains("text/event-stream")) {
       // A browser reopens an event stream after a closed connection, but not after an error status.
-      throw new CloseConnectionException("This node is isolated.");
+      throw new CloseConnectionException(cause.error().detail());
     }
+    return cause;
+  }
+
+  private static ServiceException isolated() {
     return ServiceError.of(
             ErrorCode.NOT_READY,
             "This node is isolated from the other nodes, so it cannot verify tokens. Use another"

@@ -226,6 +226,7 @@ public final class HttpServer {
 
   /** Completes startup and begins serving all routes with the given services. */
   public void serve(Services services) {
+    services.readiness().watch(security.authenticators());
     dispatcher.router().setClusters(services::servedClusters);
     services.nodes().ifPresent(this::enableForwarding);
     dispatcher.serve(

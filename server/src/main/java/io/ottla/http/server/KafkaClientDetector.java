@@ -2,11 +2,10 @@ package io.ottla.http.server;
 
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.platform.concurrent.LogThrottle;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,12 +16,11 @@ import org.slf4j.LoggerFactory;
  */
 final class KafkaClientDetector {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaClientDetector.class);
-  private static final Duration WARNING_INTERVAL = Duration.ofMinutes(1);
   private static final int MIN_FRAME_BYTES = 8;
   private static final int MAX_FIRST_FRAME_BYTES = 0xffff;
 
   private final Supplier<List<ServingCluster>> clusters;
-  private final AtomicLong nextWarningNanos = new AtomicLong(System.nanoTime());
+  private final LogThrottle warnings = new LogThrottle(1);
 
   KafkaClientDetector(Supplier<List<ServingCluster>> clusters) {
     this.clusters = clusters;
@@ -40,10 +38,7 @@ final class KafkaClientDetector {
     if (frameBytes < MIN_FRAME_BYTES || frameBytes > MAX_FIRST_FRAME_BYTES) {
       return false;
     }
-    long nowNanos = System.nanoTime();
-    long dueNanos = nextWarningNanos.get();
-    if (nowNanos - dueNanos >= 0
-        && nextWarningNanos.compareAndSet(dueNanos, nowNanos + WARNING_INTERVAL.toNanos())) {
+    if (warnings.tryAcquire("any client")) {
       LOG.warn(
           "a Kafka client connected to the HTTP port: client={} kafkaAddresses={}",
           client,

@@ -63,6 +63,7 @@ final class RequestAdapter extends Handler.Abstract {
   /** The paths that Jetty substitutes for one that it could not parse. */
   private static final Set<String> UNKNOWN_PATHS = Set.of("/badMessage", "/badRequest");
 
+  private final AccessLog accessLog = new AccessLog();
   private final Dispatcher dispatcher;
   private final OpenConnections connections;
   private final boolean requiresTls;
@@ -138,7 +139,8 @@ final class RequestAdapter extends Handler.Abstract {
     } catch (RuntimeException | Error e) {
       LOG.error("request failed outside its handler", e);
     }
-    AccessLog.write(head, client, dispatcher.clientAddresses());
+    accessLog.write(
+        head, client, dispatcher.clientAddresses(), () -> isAuthenticated(request, client));
     if (request.getConnectionMetaData().getConnection() instanceof Http1Connection http1
         && http1.hasLargeBuffers()) {
       // Jetty would wait for the client to close its side, and keep the buffers until then.
@@ -149,6 +151,12 @@ final class RequestAdapter extends Handler.Abstract {
     } else {
       callback.failed(new AbortException());
     }
+  }
+
+  /** An incoming webhook's request has no principal, but its success proves its signature. */
+  private boolean isAuthenticated(Request request, MonitoredClient client) {
+    return (request.getMethod().equals("POST") && HttpStatus.isSuccess(client.status()))
+        || !senderOf(request, client).equals(Claimant.UNAUTHENTICATED);
   }
 
   /** Returns who is charged for a request that has not been routed or authenticated yet. */

@@ -2,6 +2,7 @@ package io.ottla.kafka.sasl;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.Authenticator.ScramUser;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.Principal;
@@ -86,6 +87,9 @@ public final class SaslSession {
    * Handles SaslAuthenticate. If the credentials are invalid and the client's address has many
    * failed attempts, blocks to delay the response. The connection must be closed after an error
    * response.
+   *
+   * @throws ServiceException if the credentials cannot be checked now. The connection must be
+   *     closed without a response, because clients do not retry after any SASL error
    */
   public SaslAuthenticateResponseData authenticate(SaslAuthenticateRequestData request)
       throws InterruptedException {
@@ -158,10 +162,14 @@ public final class SaslSession {
     }
 
     private static SaslStep authenticateToken(AuthenticatorChain authenticators, String token) {
-      return authenticators
-          .authenticate(token)
-          .<SaslStep>map(principal -> new SaslStep.Authenticated(principal, EMPTY_RESPONSE))
-          .orElseGet(() -> new SaslStep.Failed("The token is unknown, revoked or expired."));
+      try {
+        return new SaslStep.Authenticated(authenticators.authenticate(token), EMPTY_RESPONSE);
+      } catch (ServiceException e) {
+        if (e.error().code().retriable()) {
+          throw e;
+        }
+        return new SaslStep.Failed(e.error().detail());
+      }
     }
   }
 

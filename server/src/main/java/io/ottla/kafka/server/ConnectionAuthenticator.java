@@ -7,6 +7,7 @@ import io.ottla.kafka.request.Response;
 import io.ottla.kafka.sasl.SaslSession;
 import io.ottla.kafka.wire.TransportLayer;
 import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.Principal;
@@ -180,10 +181,14 @@ final class ConnectionAuthenticator {
       case SaslHandshakeRequestData handshake ->
           new Response.Ready(new SaslHandshakeResponse(sasl.handshake(handshake)));
       case SaslAuthenticateRequestData message -> {
-        var response = sasl.authenticate(message);
-        failed = response.errorCode() != Errors.NONE.code();
-        updateIdentityFromSasl();
-        yield new Response.Ready(new SaslAuthenticateResponse(response));
+        try {
+          var response = sasl.authenticate(message);
+          failed = response.errorCode() != Errors.NONE.code();
+          updateIdentityFromSasl();
+          yield new Response.Ready(new SaslAuthenticateResponse(response));
+        } catch (ServiceException e) {
+          yield new Response.Close(e.error().detail());
+        }
       }
       default -> null;
     };
@@ -196,12 +201,12 @@ final class ConnectionAuthenticator {
    *     this to such clients
    */
   byte[] handleRawSaslToken(byte[] message) throws IOException, InterruptedException {
-    var response = sasl.authenticate(new SaslAuthenticateRequestData().setAuthBytes(message));
-    if (response.errorCode() != Errors.NONE.code()) {
-      throw new IOException(response.errorMessage());
+    if (handleSasl(new SaslAuthenticateRequestData().setAuthBytes(message))
+            instanceof Response.Ready(SaslAuthenticateResponse response, Runnable _)
+        && !failed) {
+      return response.saslAuthBytes();
     }
-    updateIdentityFromSasl();
-    return response.authBytes();
+    throw new IOException("the client was not authenticated");
   }
 
   /** Returns whether authentication has failed, in which case the connection must be closed. */

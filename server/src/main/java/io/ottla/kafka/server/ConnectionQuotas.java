@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 
 import io.ottla.kafka.wire.ConnectionTimers;
+import io.ottla.platform.concurrent.LogThrottle;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.ConnectionSlots;
 import io.ottla.security.authentication.ClientSubnet;
@@ -13,7 +14,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -33,8 +34,6 @@ import org.slf4j.LoggerFactory;
 final class ConnectionQuotas implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionQuotas.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
-  private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
-  private static final int MAX_RECENT_WARNINGS = 1_000;
 
   /**
    * The errors that clients get at limits which Kafka does not have, or sets higher. Some clients
@@ -71,19 +70,8 @@ final class ConnectionQuotas implements AutoCloseable {
    */
   private volatile Set<ClientSubnet> floodingSubnets = Set.of();
 
-  /** A warning that is logged at most once per minute. */
-  private record Warning(ClientSubnet subnet, String kind) {}
-
-  /** When each warning was last logged, evicted in insertion order. Guarded by itself. */
-  private final Map<Warning, Long> lastWarningNanos =
-      new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Warning, Long> eldest) {
-          return size() > MAX_RECENT_WARNINGS;
-        }
-      };
+  private final LogThrottle closeWarnings = new LogThrottle(1);
+  private final LogThrottle requestWarnings = new LogThrottle(1);
 
   private final RecurringTask checkTask =
       RecurringTask.onDemand("kafka-clients", CHECK_INTERVAL, this::checkConnections);
@@ -158,7 +146,7 @@ final class ConnectionQuotas implements AutoCloseable {
 
   /** Logs why a connection is being closed, at most once per minute for each client subnet. */
   void warnClosed(InetSocketAddress client, String reason) {
-    if (isWarningDue(client, "closed")) {
+    if (closeWarnings.tryAcquire(ClientSubnet.of(client.getAddress()))) {
       LOG.warn(
           "closed Kafka connection: client={} reason={}",
           client.getAddress().getHostAddress(),
@@ -188,16 +176,7 @@ final class ConnectionQuotas implements AutoCloseable {
   }
 
   private boolean isWarningDue(InetSocketAddress client, String kind) {
-    var warning = new Warning(ClientSubnet.of(client.getAddress()), kind);
-    long now = System.nanoTime();
-    synchronized (lastWarningNanos) {
-      Long last = lastWarningNanos.get(warning);
-      if (last != null && now - last < WARNING_INTERVAL_NANOS) {
-        return false;
-      }
-      lastWarningNanos.put(warning, now);
-      return true;
-    }
+    return requestWarnings.tryAcquire(List.of(ClientSubnet.of(client.getAddress()), kind));
   }
 
   /** Closes the connections that have timed out. Returns the delay until the next check. */

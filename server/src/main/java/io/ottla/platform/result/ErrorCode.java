@@ -160,6 +160,7 @@ public enum ErrorCode {
   // Only in HTTP: the handlers.
   TOKEN_NOT_FOUND(Category.NOT_FOUND, false),
   TOKEN_EXISTS(Category.CONFLICT, false),
+  TOO_MANY_TOKENS(Category.LIMIT_REACHED, false),
   /** A token is revoked, but some nodes have not stored the change. */
   REVOCATION_INCOMPLETE(Category.UNAVAILABLE, true),
   /** A subject of the schema registry has no value of its own for a setting. */

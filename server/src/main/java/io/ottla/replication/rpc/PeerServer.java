@@ -1,5 +1,6 @@
 package io.ottla.replication.rpc;
 
+import io.ottla.platform.concurrent.LogThrottle;
 import io.ottla.platform.memory.MemoryBudget;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
@@ -10,6 +11,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -61,7 +63,7 @@ public final class PeerServer implements AutoCloseable {
   private final Map<Socket, String> serviceBySocket = new ConcurrentHashMap<>();
 
   private final PendingHandshakes handshakes;
-  private final RejectionLog rejectionLog = new RejectionLog();
+  private final LogThrottle rejectionLog = new LogThrottle(1);
   private final LongAdder receivedBytes = new LongAdder();
   private final Map<String, LongAdder> requestCounts = new ConcurrentHashMap<>();
   private final LongAdder sentBytes = new LongAdder();
@@ -180,7 +182,7 @@ public final class PeerServer implements AutoCloseable {
           }
           Thread.ofVirtual().name("peer").start(() -> handleConnection(rawSocket));
         } else {
-          rejectionLog.maybeWarn(rawSocket, new IOException("too many connections"));
+          warnRejected(rawSocket, new IOException("too many connections"));
           Sockets.closeQuietly(rawSocket);
         }
       } catch (IOException e) {
@@ -202,13 +204,20 @@ public final class PeerServer implements AutoCloseable {
     } catch (EOFException | SocketException e) {
       LOG.debug("peer disconnected: from={}", rawSocket.getRemoteSocketAddress(), e);
     } catch (IOException e) {
-      rejectionLog.maybeWarn(rawSocket, e);
+      warnRejected(rawSocket, e);
     } catch (RuntimeException | Error e) {
       LOG.error("peer connection failed: from={}", rawSocket.getRemoteSocketAddress(), e);
     } finally {
       Sockets.closeQuietly(rawSocket);
       openSockets.remove(rawSocket);
       handshakes.onClose(rawSocket, serviceBySocket.remove(rawSocket) != null);
+    }
+  }
+
+  /** A rejected peer reconnects many times per second. */
+  private void warnRejected(Socket peer, IOException e) {
+    if (rejectionLog.tryAcquire(List.of(peer.getInetAddress(), e.getClass()))) {
+      LOG.warn("peer connection rejected: from={} reason={}", peer.getInetAddress(), e.toString());
     }
   }
 

@@ -6,6 +6,7 @@ import static io.ottla.security.audit.LogValues.escape;
 import static io.ottla.security.audit.LogValues.hideTokens;
 import static io.ottla.security.audit.LogValues.sanitize;
 
+import io.ottla.platform.concurrent.LogThrottle;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
@@ -45,6 +46,10 @@ public final class AuditLog {
   /** For how long an unchanged webhook that is read again, as the console does, is not logged. */
   static final Duration REPEATED_READ_WINDOW = Duration.ofMinutes(5);
 
+  /** The entries per minute for the requests of one address that have no principal. */
+  private static final int MAX_UNAUTHENTICATED_PER_MINUTE = 10;
+
+  private final LogThrottle throttle = new LogThrottle(MAX_UNAUTHENTICATED_PER_MINUTE);
   private final InstantSource clock;
   private final Instant since;
 
@@ -106,6 +111,15 @@ public final class AuditLog {
   /** Writes an entry, and blocks until its line is logged. */
   void write(AuditOutcome outcome, Details details, Origin origin) {
     Map<String, String> fields = new LinkedHashMap<>();
+    if (origin.principal().isEmpty() && details.type() == OperationType.REQUEST) {
+      if (!throttle.tryAcquire(origin.remote())) {
+        return;
+      }
+      long omitted = throttle.takeOmitted();
+      if (omitted > 0) {
+        fields.put("omitted", Long.toString(omitted));
+      }
+    }
     details.fields().forEach((name, value) -> fields.put(name, abbreviate(value)));
     AuditEntry entry =
         new AuditEntry(
@@ -116,7 +130,7 @@ public final class AuditLog {
             abbreviate(hideTokens(details.resource())),
             Collections.unmodifiableMap(fields),
             details.error(),
-            sanitize(origin.principal().map(Principal::name).orElse(UNKNOWN)),
+            abbreviate(origin.principal().map(Principal::name).orElse(UNKNOWN)),
             origin.principal().map(Principal::credentialId).orElse(UNKNOWN),
             origin.remote(),
             origin.protocol(),
@@ -129,7 +143,7 @@ public final class AuditLog {
           .addKeyValue("resource", escape(entry.resource()))
           .addKeyValue("fields", toJson(fields))
           .addKeyValue("error", entry.error())
-          .addKeyValue("caller", entry.caller())
+          .addKeyValue("caller", escape(entry.caller()))
           .addKeyValue("credential", escape(entry.credential()))
           .addKeyValue("remote", entry.remote())
           .addKeyValue("protocol", entry.protocol())

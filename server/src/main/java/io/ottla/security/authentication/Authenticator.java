@@ -1,7 +1,9 @@
 package io.ottla.security.authentication;
 
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.scram.ScramMechanism;
 import io.ottla.security.scram.ScramVerifier;
+import java.util.List;
 import java.util.Optional;
 
 /** Authenticates clients by one kind of credentials. Implementations must be thread-safe. */
@@ -10,6 +12,8 @@ public interface Authenticator {
    * Authenticates the given credentials. May block briefly, for example to reload keys.
    *
    * @return the principal, or empty if the credentials are unknown, revoked or expired
+   * @throws ServiceException with a retriable code if they cannot be checked now, or with another
+   *     code if they are authentic but not acceptable
    */
   Optional<Principal> authenticate(String credentials);
 
@@ -48,6 +52,19 @@ public interface Authenticator {
   /** Returns whether unknown credentials may have been created while this node was isolated. */
   default boolean mayLackCredentials() {
     return false;
+  }
+
+  /**
+   * A failure that keeps credentials from being checked. Immutable.
+   *
+   * @param reason a clause for operators, which may name files
+   * @param isPartial whether cached keys still verify most credentials
+   */
+  record Outage(String reason, boolean isPartial) {}
+
+  /** Returns the current outages. Does not block. */
+  default List<Outage> outages() {
+    return List.of();
   }
 
   /** Returns what an operator must correct, for the readiness probe. It names no files. */

@@ -1,5 +1,7 @@
 package io.ottla.security.authentication;
 
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.scram.ScramMechanism;
 import java.security.cert.X509Certificate;
 import java.util.List;
@@ -52,6 +54,11 @@ public final class AuthenticatorChain {
     return authenticators.stream().flatMap(each -> each.warning().stream()).toList();
   }
 
+  /** Returns the {@link Authenticator#outages} of all authenticators. */
+  public List<Authenticator.Outage> outages() {
+    return authenticators.stream().flatMap(each -> each.outages().stream()).toList();
+  }
+
   /** Returns whether clients may present a certificate instead of other credentials. */
   public boolean acceptsCertificates() {
     return certificates.isPresent();
@@ -60,20 +67,22 @@ public final class AuthenticatorChain {
   /**
    * Authenticates a client by its credentials.
    *
-   * @return the principal, or empty if no authenticator accepts the credentials; {@link
-   *     Principal#ANONYMOUS} if authentication is disabled
+   * @return {@link Principal#ANONYMOUS} if authentication is disabled
+   * @throws ServiceException with a retriable code if the credentials cannot be checked now, or
+   *     with another code if they are not accepted
    */
-  public Optional<Principal> authenticate(String credentials) {
+  public Principal authenticate(String credentials) {
     if (isOpen()) {
-      return Optional.of(Principal.ANONYMOUS);
+      return Principal.ANONYMOUS;
     }
     for (Authenticator authenticator : authenticators) {
       Optional<Principal> principal = authenticator.authenticate(credentials);
       if (principal.isPresent()) {
-        return principal;
+        return principal.get();
       }
     }
-    return Optional.empty();
+    throw new ServiceException(
+        ErrorCode.UNAUTHENTICATED, "The token is unknown, revoked or expired.");
   }
 
   /**

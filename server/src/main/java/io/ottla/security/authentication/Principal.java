@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 /**
  * The identity of an authenticated client. Immutable.
  *
- * @param name the name used in logs and messages; contains no control characters
+ * @param name the name used in logs and messages; contains no control characters. That of a JWT is
+ *     not unique
  * @param limits the rate and concurrency limits of this principal
  * @param credentialId the non-secret part of the credentials, used to revalidate them
  * @param authentication the method by which the client was authenticated
@@ -26,12 +27,12 @@ public record Principal(
       new Principal("anybody", Permissions.ALL, RateLimits.NONE, "", Authentication.NONE);
 
   /**
-   * Assigns the permissions to this principal's {@link Owner}, with the name as the {@code sub}
-   * claim unless they have claims. Replaces control characters in the name, because some identity
-   * providers let users choose it.
+   * Assigns permissions without an {@link Owner} to that of the name, which also becomes their
+   * {@code sub} claim unless they have claims. Replaces control characters in the name, because
+   * some identity providers let users choose it.
    */
   public Principal {
-    if (authentication != Authentication.NONE) {
+    if (authentication != Authentication.NONE && permissions.owner().equals(Owner.ANONYMOUS)) {
       permissions = permissions.assignedTo(Owner.of(authentication.text(), name));
       if (permissions.claims().isEmpty()) {
         permissions = permissions.withClaims(Map.of("sub", name));

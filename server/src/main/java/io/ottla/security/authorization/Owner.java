@@ -15,8 +15,9 @@ import java.util.regex.Pattern;
  * principal and not from its credentials, so it stays the same when a token or a certificate is
  * reissued. Serialized as a JSON string. Immutable.
  *
- * @param id {@code token:NAME}, {@code certificate:SUBJECT}, {@code provider:SUBJECT} or {@code
- *     anonymous}; 1 to {@link #MAX_CHARS} printable ASCII characters
+ * @param id {@code token:NAME}, {@code certificate:SUBJECT}, {@code provider:SUBJECT}, {@code
+ *     provider(ISSUER):SUBJECT} or {@code anonymous}; 1 to {@link #MAX_CHARS} printable ASCII
+ *     characters
  */
 public record Owner(@JsonValue String id) implements Comparable<Owner> {
   /** The maximum length of an id, in characters and in bytes. */
@@ -26,7 +27,7 @@ public record Owner(@JsonValue String id) implements Comparable<Owner> {
   public static final Owner ANONYMOUS = new Owner("anonymous");
 
   private static final Pattern SYNTAX =
-      Pattern.compile("anonymous|(token|certificate|provider):.+");
+      Pattern.compile("anonymous|(token|certificate|provider):.+|provider\\(.+");
   private static final char HASH_SEPARATOR = '#';
   private static final int HASH_BYTES = 16;
 

@@ -4,6 +4,7 @@ import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.tls.HostNames;
 import java.net.URI;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
@@ -12,16 +13,17 @@ import java.util.Optional;
  * The configuration of an identity provider. Immutable.
  *
  * @param issuer the provider's URL, exactly as it appears in the {@code iss} claim
- * @param audience the value of the {@code aud} claim that identifies this server
+ * @param audiences the values of the {@code aud} claim that identify this server
  * @param jwksLocation the file or URL of the provider's public keys (a JWK set); empty to discover
  *     it from the issuer (OpenID Connect Discovery 1.0)
- * @param claim the claim whose values are mapped to permissions, such as {@code groups}
+ * @param claim the claim whose values are mapped to permissions, such as {@code groups} or the path
+ *     {@code realm_access.roles}
  * @param permissions the permissions for each value of that claim
  * @param limits the limits of each subject
  */
 public record ProviderConfig(
     String issuer,
-    String audience,
+    List<String> audiences,
     Optional<String> jwksLocation,
     String claim,
     Map<String, Permissions> permissions,
@@ -36,6 +38,7 @@ public record ProviderConfig(
     if (uri.getHost() == null) {
       throw new IllegalArgumentException("the issuer must be a URL, not " + issuer);
     }
+    audiences = List.copyOf(audiences);
     permissions = Map.copyOf(permissions);
   }
 

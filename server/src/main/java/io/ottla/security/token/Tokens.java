@@ -109,8 +109,9 @@ public final class Tokens {
   /**
    * Creates a token and stores it durably.
    *
-   * @param lifetime the time until the token expires; empty if it never does @ {@code TOKEN_EXISTS}
-   *     if an unexpired token has the same name, or there are too many tokens
+   * @param lifetime the time until the token expires; empty if it never does
+   * @throws ServiceException {@code TOKEN_EXISTS} if an unexpired token has the same name, or
+   *     {@code TOO_MANY_TOKENS}
    * @throws IllegalArgumentException if the name is malformed
    */
   public CreatedToken create(
@@ -167,7 +168,7 @@ public final class Tokens {
     }
     if (updated.size() >= MAX_TOKENS) {
       throw new ServiceException(
-          ErrorCode.TOKEN_EXISTS,
+          ErrorCode.TOO_MANY_TOKENS,
           "the limit of " + MAX_TOKENS + " tokens has been reached: revoke some first");
     }
     updated.add(token);
@@ -177,7 +178,9 @@ public final class Tokens {
   /**
    * Revokes a token, which is looked up first by name and then by id.
    *
-   * @return the revoked token @ {@code TOKEN_NOT_FOUND} if there is no such token
+   * @return the revoked token
+   * @throws ServiceException {@code TOKEN_NOT_FOUND} if there is no such token, or {@code
+   *     TOO_MANY_TOKENS} if the others are too many to replicate
    */
   public Token revoke(String nameOrId) throws IOException {
     var audit = AuditedOperation.begin(OperationType.TOKEN_REVOKE, nameOrId);

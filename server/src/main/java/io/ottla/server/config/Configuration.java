@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.ParseResult;
 
 /**
@@ -26,6 +27,8 @@ public final class Configuration {
 
   private final Map<Setting<?>, ConfiguredValue> values = new HashMap<>();
 
+  private final List<Configuration> otherIssuers = new ArrayList<>();
+
   private Configuration() {}
 
   /**
@@ -38,26 +41,23 @@ public final class Configuration {
    */
   public static Configuration read(ParseResult flags, Map<String, String> environment)
       throws InvalidConfigurationException {
-    Configuration configuration = new Configuration();
     List<String> errors = new ArrayList<>();
-    for (Setting<?> setting : Settings.all()) {
-      setting
-          .defaultText()
-          .map(text -> RawSettingValue.of(DEFAULT_ORIGIN, List.of(text)))
-          .ifPresent(raw -> configuration.put(setting, raw, errors));
-    }
+    Configuration configuration = defaults(errors);
     // The launcher lowers this default to the limit of the container or machine.
     Optional.ofNullable(System.getProperty("ottla.default.memory"))
         .map(text -> RawSettingValue.of(DEFAULT_ORIGIN, List.of(text)))
         .ifPresent(raw -> configuration.put(Settings.MEMORY, raw, errors));
     Optional<Path> file = SettingFlags.configFile(flags, environment);
     if (file.isPresent()) {
-      configuration.putAll(ConfigurationFile.read(file.get(), errors), errors);
+      configuration.putAll(ConfigurationFile.read(file.get(), "", errors), errors);
     }
     configuration.putAll(SettingVariables.read(environment, errors), errors);
     configuration.putAll(SettingFlags.read(flags), errors);
     if (configuration.get(Settings.DEV)) {
       configuration.applyDevDefaults(errors);
+    }
+    for (Path path : configuration.find(Settings.OIDC_OTHER_ISSUERS).orElse(List.of())) {
+      configuration.otherIssuers.add(readOtherIssuer(path, errors));
     }
     if (errors.isEmpty()) {
       errors.addAll(ConfigurationValidator.validate(configuration));
@@ -66,6 +66,36 @@ public final class Configuration {
       throw new InvalidConfigurationException(errors);
     }
     return configuration;
+  }
+
+  private static Configuration defaults(List<String> errors) {
+    Configuration configuration = new Configuration();
+    for (Setting<?> setting : Settings.all()) {
+      setting
+          .defaultText()
+          .map(text -> RawSettingValue.of(DEFAULT_ORIGIN, List.of(text)))
+          .ifPresent(raw -> configuration.put(setting, raw, errors));
+    }
+    return configuration;
+  }
+
+  private static Configuration readOtherIssuer(Path file, List<String> errors) {
+    Configuration provider = defaults(errors);
+    provider.putAll(ConfigurationFile.read(file, "oidc.", errors), errors);
+    if (provider.find(Settings.OIDC_ISSUER).isEmpty()) {
+      errors.add(file + " must set issuer");
+    }
+    if (provider.find(Settings.OIDC_OTHER_ISSUERS).isPresent()) {
+      errors.add(provider.errorMessage(Settings.OIDC_OTHER_ISSUERS, "is not allowed in this file"));
+    }
+    return provider;
+  }
+
+  /** Returns the {@code oidc} settings of each identity provider, beginning with this object. */
+  public List<Configuration> identityProviders() {
+    return Stream.concat(Stream.of(this), otherIssuers.stream())
+        .filter(provider -> provider.find(Settings.OIDC_ISSUER).isPresent())
+        .toList();
   }
 
   private void applyDevDefaults(List<String> errors) {
@@ -119,6 +149,7 @@ public final class Configuration {
     }
     Configuration copy = new Configuration();
     copy.values.putAll(values);
+    copy.otherIssuers.addAll(otherIssuers);
     copy.values.put(Settings.DATA_DIR, new ConfiguredValue(List.of(directory), flag, flag));
     return copy;
   }

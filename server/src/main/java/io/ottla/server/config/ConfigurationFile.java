@@ -49,12 +49,14 @@ final class ConfigurationFile {
   /**
    * Returns the raw settings in a file. Adds a message to the error list for anything that is not a
    * valid entry.
+   *
+   * @param prefix the section that the file holds, followed by a dot; empty for all settings
    */
-  static Map<Setting<?>, RawSettingValue> read(Path file, List<String> errors) {
+  static Map<Setting<?>, RawSettingValue> read(Path file, String prefix, List<String> errors) {
     ConfigurationFile reader = new ConfigurationFile(file, errors);
     try {
       switch (YamlNode.parse(Files.readString(file))) {
-        case YamlNode.Mapping settings -> reader.readSection("", settings);
+        case YamlNode.Mapping settings -> reader.readSection(prefix, settings);
         case YamlNode.Empty _ -> {}
         case YamlNode other ->
             reader.addError(other.line(), "expected key-value pairs such as \"port: 8080\"");

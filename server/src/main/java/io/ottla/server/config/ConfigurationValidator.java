@@ -16,6 +16,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,7 +33,8 @@ final class ConfigurationValidator {
     List<String> errors = new ArrayList<>();
     checkHost(configuration, errors);
     checkTls(configuration, errors);
-    checkIdentityKeys(configuration, errors);
+    checkIdentityProviders(configuration, errors);
+    checkRequires(configuration, Settings.OIDC_OTHER_ISSUERS, Settings.OIDC_ISSUER, errors);
     checkRequires(configuration, Settings.OIDC_RATE_LIMITS, Settings.OIDC_ISSUER, errors);
     checkFilters(configuration, errors);
     checkPeers(configuration, errors);
@@ -180,6 +182,16 @@ final class ConfigurationValidator {
     checkRequires(configuration, Settings.TLS_CLIENT_RATE_LIMITS, Settings.TLS_CLIENT_CA, errors);
   }
 
+  private static void checkIdentityProviders(Configuration configuration, List<String> errors) {
+    Set<String> issuers = new HashSet<>();
+    for (Configuration provider : configuration.identityProviders()) {
+      checkIdentityKeys(provider, errors);
+      if (!issuers.add(provider.get(Settings.OIDC_ISSUER))) {
+        errors.add(provider.errorMessage(Settings.OIDC_ISSUER, "is already configured"));
+      }
+    }
+  }
+
   /** Checks that nobody on the network can replace the keys that verify JWTs. */
   private static void checkIdentityKeys(Configuration configuration, List<String> errors) {
     Setting<String> source =
@@ -278,10 +290,18 @@ final class ConfigurationValidator {
             }
           }
         });
+    checkFilterNames(configuration, filters.keySet(), errors);
+    configuration.identityProviders().stream()
+        .skip(1)
+        .forEach(provider -> checkFilterNames(provider, filters.keySet(), errors));
+  }
+
+  private static void checkFilterNames(
+      Configuration configuration, Set<String> filters, List<String> errors) {
     for (var setting : List.of(Settings.OIDC_PERMISSIONS, Settings.TLS_CLIENT_PERMISSIONS)) {
       configuration.find(setting).orElse(Map.of()).values().stream()
           .flatMap(permissions -> permissions.filterNames().stream())
-          .filter(name -> !filters.containsKey(name))
+          .filter(name -> !filters.contains(name))
           .distinct()
           .forEach(
               name ->

@@ -298,13 +298,13 @@ public final class Settings {
           ValueType.url(),
           "The URL of an OpenID Connect provider whose tokens (JWT) are accepted.");
 
-  public static final Setting<String> OIDC_AUDIENCE =
+  public static final Setting<List<String>> OIDC_AUDIENCE =
       define(
           "oidc.audience",
           STABLE,
-          ValueType.text(),
+          ValueType.commaSeparated(ValueType.text()),
           "ottla",
-          "The audience (aud claim) that identifies this server in the provider's tokens.");
+          "The audiences (aud claim) that identify this server in the provider's tokens.");
 
   public static final Setting<String> OIDC_KEYS =
       defineOptional(
@@ -320,7 +320,8 @@ public final class Settings {
           STABLE,
           ValueType.text(),
           "groups",
-          "The JWT claim whose values are mapped to permissions.");
+          "The JWT claim whose values are mapped to permissions, or its path, such as"
+              + " realm_access.roles.");
 
   public static final Setting<Map<String, Permissions>> OIDC_PERMISSIONS =
       defineOptional(
@@ -335,6 +336,14 @@ public final class Settings {
           STABLE,
           ValueType.rateLimits(),
           "The limits for each subject of the provider, such as requests_per_second=100.");
+
+  public static final Setting<List<Path>> OIDC_OTHER_ISSUERS =
+      defineOptional(
+          "oidc.other_issuers",
+          EXPERIMENTAL,
+          ValueType.listOf(ValueType.path()),
+          "A YAML file for each further provider, with its issuer, audience, keys, claim,"
+              + " permissions and rate_limits.");
 
   public static final Setting<Map<String, String>> FILTERS =
       defineOptional(

@@ -10,6 +10,8 @@ import io.ottla.cluster.runtime.OfflineCluster;
 import io.ottla.cluster.runtime.broker.Broker;
 import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.security.authentication.Authenticator;
+import io.ottla.security.authentication.AuthenticatorChain;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,9 +39,20 @@ public final class Readiness {
 
   private final Deployment deployment;
   private final NewClusters newClusters = new NewClusters(System::nanoTime);
+  private volatile AuthenticatorChain authenticators = AuthenticatorChain.OPEN;
 
   public Readiness(Deployment deployment) {
     this.deployment = deployment;
+  }
+
+  /** Starts to report the outages of the server's authenticators. */
+  public void watch(AuthenticatorChain chain) {
+    authenticators = chain;
+  }
+
+  /** Returns what keeps this process from checking credentials. */
+  public List<Authenticator.Outage> authenticationOutages() {
+    return authenticators.outages();
   }
 
   /**
@@ -104,6 +117,9 @@ public final class Readiness {
     }
     deployment.nodes().ifPresent(nodes -> warnings.addAll(warnings(nodes)));
     warnings.addAll(warningsOfThisProcess());
+    if (!authenticationOutages().isEmpty()) {
+      warnings.add("the keys of an identity provider cannot be loaded: see the log");
+    }
     return warnings;
   }
 

@@ -12,6 +12,7 @@ import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.ByteSizes;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.ClockReading;
+import io.ottla.security.authentication.Authenticator;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.coordinator.CoordinatorErrors;
@@ -169,6 +170,12 @@ public final class NodeChecks {
     for (String warning : readiness.warningsOfThisProcess()) {
       String summary = "%s reports: %s.".formatted(subject, warning);
       problems.add(HealthProblem.of(ProblemKind.NODE_DEGRADED, node, summary));
+    }
+    for (Authenticator.Outage outage : readiness.authenticationOutages()) {
+      ProblemKind kind =
+          outage.isPartial() ? ProblemKind.NODE_DEGRADED : ProblemKind.CANNOT_VERIFY_TOKENS;
+      String summary = "%s reports: %s.".formatted(subject, outage.reason());
+      problems.add(HealthProblem.of(kind, node, summary));
     }
     for (Cluster cluster : deployment.onlineClusters()) {
       Optional<String> bindError = cluster.locator().ports().bindError();

@@ -17,6 +17,10 @@ public enum ProblemKind {
   NODE_NOT_READY(
       Severity.ERROR,
       "Send clients to other nodes if there are any, and look for the cause in this node's log."),
+  CANNOT_VERIFY_TOKENS(
+      Severity.ERROR,
+      "Clients with its tokens are told to retry. Check the provider, the network, and the settings"
+          + " oidc.issuer and oidc.keys. The server keeps trying to load the keys."),
   CLUSTER_OFFLINE(
       Severity.ERROR,
       "Repair or restore its directory and restart the server, or delete the cluster."),

@@ -27,7 +27,7 @@ import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.security.oidc.IdentityProvider;
+import io.ottla.security.oidc.JwtAuthenticator;
 import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.security.token.TestTokenRegistries;
 import io.ottla.security.token.TokenFile;
@@ -99,14 +99,15 @@ class ReadGrantTest {
     Map<String, Permissions> permissions = new HashMap<>();
     PERMISSIONS.forEach((name, text) -> permissions.put(name, Permissions.parse(text)));
     var provider =
-        new IdentityProvider(
-            new ProviderConfig(
-                ISSUER,
-                "ottla",
-                Optional.of(keys.toString()),
-                "groups",
-                permissions,
-                RateLimits.NONE),
+        new JwtAuthenticator(
+            List.of(
+                new ProviderConfig(
+                    ISSUER,
+                    List.of("ottla"),
+                    Optional.of(keys.toString()),
+                    "groups",
+                    permissions,
+                    RateLimits.NONE)),
             () -> now);
     var tokens =
         new Tokens(

@@ -1,6 +1,7 @@
 package io.ottla.http.handler;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ottla.http.problem.Problem;
@@ -9,6 +10,7 @@ import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.TestRequests;
 import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.authorization.Permissions.Role;
@@ -62,5 +64,19 @@ class UncommittedTokenChangeTest {
     assertNotCommitted(new TokenRoutes(tokens, _ -> {})::revoke, Map.of());
 
     assertThat(tokens.list().stream().map(Token::name)).containsExactly("me");
+  }
+
+  /** A 404 would tell the caller that the token is no longer accepted. */
+  @Test
+  void revocationThatCannotBeReplicatedDoesNotCallTheTokenMissing() {
+    var tooLarge = new ServiceException(ErrorCode.TOO_MANY_TOKENS, "too large");
+    tokens.setReplicator(
+        (_, _) -> {
+          throw tooLarge;
+        });
+    Request request =
+        TestRequests.anonymous(List.of("me"), Map.of(), TestHeaders.of(Map.of()), new byte[0], 0);
+
+    assertThatThrownBy(() -> new TokenRoutes(tokens, _ -> {}).revoke(request)).isSameAs(tooLarge);
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.authentication.Principal;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -24,7 +25,7 @@ class AuditLogTest {
   }
 
   private static AuditedRequest.Origin origin(String path) {
-    return new AuditedRequest.Origin(Optional.empty(), "::1", "http", "POST", path);
+    return new AuditedRequest.Origin(Optional.of(Principal.ANONYMOUS), "::1", "http", "POST", path);
   }
 
   private void readWebhook(String name) {

@@ -23,8 +23,9 @@ import io.ottla.http.wire.head.Credentials;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.http.wire.head.TestHeaders;
 import io.ottla.kafka.sasl.SaslSession;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.security.oidc.IdentityProvider;
+import io.ottla.security.oidc.JwtAuthenticator;
 import io.ottla.security.oidc.ProviderConfig;
 import io.ottla.security.scram.ScramMechanism;
 import io.ottla.security.scram.ScramVerifier;
@@ -63,7 +64,7 @@ public final class CredentialFuzzTargets {
   private static final String NONCE = "$";
 
   private final JWSSigner signer;
-  private final IdentityProvider provider;
+  private final JwtAuthenticator provider;
   private final Authenticator tokens = new AnyToken();
 
   private CredentialFuzzTargets() throws IOException, JOSEException {
@@ -74,14 +75,15 @@ public final class CredentialFuzzTargets {
     keys.toFile().deleteOnExit();
     signer = new ECDSASigner(key);
     provider =
-        new IdentityProvider(
-            new ProviderConfig(
-                "https://id.example.org",
-                "ottla",
-                Optional.of(keys.toString()),
-                "groups",
-                Map.of("web", Permissions.parse("read:orders?mine")),
-                RateLimits.NONE),
+        new JwtAuthenticator(
+            List.of(
+                new ProviderConfig(
+                    "https://id.example.org",
+                    List.of("ottla"),
+                    Optional.of(keys.toString()),
+                    "groups",
+                    Map.of("web", Permissions.parse("read:orders?mine")),
+                    RateLimits.NONE)),
             InstantSource.fixed(Instant.ofEpochSecond(NOW_SECONDS)));
   }
 
@@ -142,8 +144,12 @@ public final class CredentialFuzzTargets {
   }
 
   private boolean authenticate(String credentials) {
-    Optional<Principal> principal =
-        tokens.authenticate(credentials).or(() -> provider.authenticate(credentials));
+    Optional<Principal> principal;
+    try {
+      principal = tokens.authenticate(credentials).or(() -> provider.authenticate(credentials));
+    } catch (ServiceException rejected) {
+      return false;
+    }
     principal.ifPresent(
         accepted ->
             require(
@@ -176,8 +182,13 @@ public final class CredentialFuzzTargets {
     var _ =
         session.handshake(
             new SaslHandshakeRequestData().setMechanism(new String(parts.get(0), UTF_8)));
-    SaslAuthenticateResponseData first =
-        session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(parts.get(1)));
+    SaslAuthenticateResponseData first;
+    try {
+      first = session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(parts.get(1)));
+    } catch (ServiceException e) {
+      require(e.error().code().retriable(), "only a token that was not checked has no response");
+      return false;
+    }
     if (session.isInProgress()) {
       String nonce =
           new String(first.authBytes(), ISO_8859_1).split(",", -1)[0].substring("r=".length());

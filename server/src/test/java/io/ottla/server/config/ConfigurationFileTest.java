@@ -20,7 +20,7 @@ class ConfigurationFileTest {
   private List<String> errorsIn(String yaml) throws IOException {
     Path file = Files.writeString(directory.resolve("ottla.yaml"), yaml);
     List<String> errors = new ArrayList<>();
-    ConfigurationFile.read(file, errors);
+    ConfigurationFile.read(file, "", errors);
     return errors.stream().map(error -> error.replace(file + ":", "")).toList();
   }
 
@@ -82,8 +82,8 @@ class ConfigurationFileTest {
     Path binary = Files.write(directory.resolve("binary.yaml"), new byte[] {(byte) 0xff, 0});
     List<String> errors = new ArrayList<>();
 
-    ConfigurationFile.read(missing, errors);
-    ConfigurationFile.read(binary, errors);
+    ConfigurationFile.read(missing, "", errors);
+    ConfigurationFile.read(binary, "", errors);
 
     assertThat(errors)
         .containsExactly(

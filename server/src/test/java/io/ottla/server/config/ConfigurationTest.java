@@ -223,6 +223,23 @@ class ConfigurationTest {
   }
 
   @Test
+  void validatesTheFilesOfOtherIssuers() throws Exception {
+    Map<String, String> errorsByText =
+        Map.of(
+            "claim: scope", "must set issuer",
+            "issuer: https://id.example.org", "is already configured",
+            "issuer: http://app.example.org", "must use https",
+            "{issuer: 'https://a.example', port: 1}", "unknown setting",
+            "{issuer: 'https://a.example', permissions: {u: 'read:t?mine'}}", "uses filter mine");
+    for (var entry : errorsByText.entrySet()) {
+      String others = "--oidc-other-issuers=" + writeFile(entry.getKey());
+
+      assertRejected("--oidc-issuer=https://id.example.org", others)
+          .hasMessageContaining(entry.getValue());
+    }
+  }
+
+  @Test
   void authenticationCannotBeBothConfiguredAndDisabled() {
     assertRejected("--disable-authentication", "--token-file=tokens.json")
         .hasMessageContaining("cannot be combined with");

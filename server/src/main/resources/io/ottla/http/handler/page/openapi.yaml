@@ -4896,6 +4896,12 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [token_exists]
+        '429':
+          description: '`too_many_tokens`: revoke some tokens first'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [too_many_tokens, rate_limited]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -4952,6 +4958,12 @@ paths:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
               x-codes: [token_not_found]
+        '429':
+          description: '`too_many_tokens`: the token file is too large to replicate. The token stays valid'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [too_many_tokens, rate_limited]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         default: {$ref: '#/components/responses/GenericError'}
@@ -5594,7 +5606,7 @@ paths:
                           additionalProperties: {type: string}
                         error: {description: 'An error code, or for a Kafka `request` the name of its error; empty on success', type: string}
                         caller: {description: The name of the principal; `-` if unknown, type: string}
-                        credential: {description: The non-secret part of the credential; `-` if the principal is unknown, type: string}
+                        credential: {description: The id of a token or certificate, or the owner and expiry of a JWT; `-` if the principal is unknown, type: string}
                         remote: {description: The address of the client, type: string}
                         protocol: {description: '`file` if the server has found a changed file', type: string, x-extensible-enum: [http, kafka, file]}
                         method: {description: The HTTP method or the name of the Kafka API, type: string}
@@ -5903,7 +5915,7 @@ components:
           x-codes: [unauthenticated]
     Forbidden:
       description: |
-        - `forbidden`: the principal lacks the required permission.
+        - `forbidden`: the principal lacks the required permission, or its JWT grants none.
         - `forbidden_origin`: the request is cross-origin, or `Host` does not match this server.
         - `internal_topic`: the operation is not allowed on an internal topic.
       content:
@@ -6544,6 +6556,7 @@ components:
             - not_checked
             - no_controller
             - node_not_ready
+            - cannot_verify_tokens
             - cluster_offline
             - cluster_unavailable
             - publishing_rejected
@@ -8064,7 +8077,7 @@ components:
         order: {$ref: '#/components/schemas/QueueOrder'}
 
     Owner:
-      description: 'The identity that an object belongs to: `token:NAME`, `certificate:SUBJECT`, `provider:SUBJECT` or `anonymous`'
+      description: 'The identity that an object belongs to: `token:NAME`, `certificate:SUBJECT`, `provider:SUBJECT`, `provider(ISSUER):SUBJECT` or `anonymous`'
       type: string
       maxLength: 128
 

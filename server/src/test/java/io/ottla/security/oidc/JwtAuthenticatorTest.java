@@ -14,13 +14,13 @@ import com.nimbusds.jose.jwk.Curve;
 import com.nimbusds.jose.jwk.ECKey;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
-import com.nimbusds.jose.jwk.source.JWKSetCacheRefreshEvaluator;
-import com.nimbusds.jose.jwk.source.OutageTolerantJWKSetSource;
 import com.nimbusds.jose.util.Base64URL;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import com.sun.net.httpserver.HttpServer;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
 import io.ottla.security.authorization.Action;
@@ -42,15 +42,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class IdentityProviderTest {
+class JwtAuthenticatorTest {
   private static final String ISSUER = "https://id.example.org/realm";
   private static final Map<String, Permissions> PERMISSIONS =
       Map.of(
@@ -66,13 +68,14 @@ class IdentityProviderTest {
   private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private final InstantSource clock = () -> now;
   private ECKey key;
-  private IdentityProvider provider;
+  private JwtAuthenticator provider;
 
   @BeforeEach
   void createProvider() throws Exception {
     key = new ECKeyGenerator(Curve.P_256).keyID("k1").generate();
     Path jwksFile = Files.writeString(directory.resolve("keys.json"), publicKeys());
-    provider = new IdentityProvider(config(ISSUER, Optional.of(jwksFile.toString())), clock);
+    provider =
+        new JwtAuthenticator(List.of(config(ISSUER, Optional.of(jwksFile.toString()))), clock);
   }
 
   private String publicKeys() {
@@ -81,7 +84,7 @@ class IdentityProviderTest {
 
   private static ProviderConfig config(String issuer, Optional<String> jwksLocation) {
     return new ProviderConfig(
-        issuer, "ottla", jwksLocation, "groups", PERMISSIONS, RateLimits.NONE);
+        issuer, List.of("ottla"), jwksLocation, "groups", PERMISSIONS, RateLimits.NONE);
   }
 
   private JWTClaimsSet.Builder claims() {
@@ -118,9 +121,14 @@ class IdentityProviderTest {
     ECKey untrustedKey = new ECKeyGenerator(Curve.P_256).keyID("k1").generate();
 
     assertThat(provider.authenticate(sign(claims(), untrustedKey))).isEmpty();
-    assertThat(provider.authenticate(sign(claims().audience("other"), key))).isEmpty();
-    assertThat(provider.authenticate(sign(claims().issuer("https://evil"), key))).isEmpty();
-    assertThat(provider.authenticate(sign(claims().expirationTime(null), key))).isEmpty();
+    assertThat(provider.authenticate(sign(claims().audience("other"), untrustedKey))).isEmpty();
+    assertThat(provider.authenticate(sign(claims().issuer("https://evil"), untrustedKey)))
+        .isEmpty();
+    assertRejected(sign(claims().audience("other"), key), "\"aud\" is [other]");
+    assertRejected(sign(claims().audience("other").claim("azp", "ottla"), key), "\"aud\"");
+    assertRejected(sign(claims().issuer("https://evil"), key), "\"iss\" is https://evil");
+    assertRejected(sign(claims().expirationTime(null), key), "\"exp\" is missing");
+    assertRejected(sign(claims().notBeforeTime(Date.from(now.plusSeconds(61))), key), "\"nbf\"");
     assertThat(provider.authenticate(new PlainJWT(claims().build()).serialize())).isEmpty();
     SignedJWT hmacWithPublicKey =
         new SignedJWT(new JWSHeader(JWSAlgorithm.HS256), claims().build());
@@ -138,9 +146,9 @@ class IdentityProviderTest {
     now = now.plus(Duration.ofMinutes(10));
 
     assertThat(provider.isValid(principal)).isFalse();
-    assertThat(provider.authenticate(token)).isEmpty();
+    assertRejected(token, "\"exp\" is 2026-01-01T00:10:00Z");
     Date past = Date.from(now.minusSeconds(1));
-    assertThat(provider.authenticate(sign(claims().expirationTime(past), key))).isEmpty();
+    assertRejected(sign(claims().expirationTime(past), key), "\"exp\"");
   }
 
   @Test
@@ -184,7 +192,7 @@ class IdentityProviderTest {
     var token = new JWSObject(new JWSHeader(JWSAlgorithm.ES256), new Payload(json));
     token.sign(new ECDSASigner(key));
 
-    assertThat(provider.authenticate(token.serialize())).isEmpty();
+    assertRejected(token.serialize(), "\"" + claim + "\" is missing");
   }
 
   @ParameterizedTest
@@ -246,28 +254,116 @@ class IdentityProviderTest {
         });
     issuer.start();
     try {
-      IdentityProvider discoveringProvider =
-          new IdentityProvider(config(url, Optional.empty()), clock);
+      JwtAuthenticator discoveringProvider =
+          new JwtAuthenticator(List.of(config(url, Optional.empty())), clock);
 
-      assertThat(discoveringProvider.authenticate(sign(claims().issuer(url), key)).isPresent())
-          .isEqualTo(isUsed);
+      String token = sign(claims().issuer(url), key);
+
+      if (isUsed) {
+        assertThat(discoveringProvider.authenticate(token)).isPresent();
+      } else {
+        assertCannotCheck(() -> discoveringProvider.authenticate(token));
+      }
     } finally {
       issuer.stop(0);
     }
   }
 
   @Test
-  void failureToLoadTheKeysCountsAsAnOutage() throws Exception {
+  void keysOutlastAnOutageForAnHourAndReturnWithTheProvider() throws Exception {
     Path file = directory.resolve("keys.json");
-    var source = new ProviderKeys(ISSUER, Optional.of(file.toString()));
-    try (var keys = new OutageTolerantJWKSetSource<>(source, 1000, null)) {
-      JWKSet loaded = keys.getJWKSet(JWKSetCacheRefreshEvaluator.noRefresh(), 0, null);
+    var keys = new ProviderKeys(new KeyLoader(ISSUER, Optional.of(file.toString())), clock);
+    SignedJWT token = SignedJWT.parse(sign(claims(), key));
+    SignedJWT ofNewKey = SignedJWT.parse(signWith(newKey("k2")));
+    keys.refresh();
+    assertThat(keys.outage()).isEmpty();
 
-      Files.delete(file);
+    Files.writeString(file, "<html>Bad gateway</html>");
+    now = now.plus(Duration.ofMinutes(59));
+    keys.refresh();
+    assertThat(keys.verify(token)).isTrue();
+    assertCannotCheck(() -> keys.verify(ofNewKey));
+    assertThat(keys.outage().orElseThrow().isPartial()).isTrue();
 
-      assertThat(keys.getJWKSet(JWKSetCacheRefreshEvaluator.noRefresh(), 1, null).getKeys())
-          .isEqualTo(loaded.getKeys());
-    }
+    now = now.plus(Duration.ofMinutes(1));
+    assertCannotCheck(() -> keys.verify(token));
+    assertThat(keys.outage().orElseThrow().isPartial()).isFalse();
+
+    Files.writeString(file, publicKeys());
+    keys.refresh();
+    assertThat(keys.verify(token)).isTrue();
+    assertThat(keys.outage()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @NullSource
+  @ValueSource(strings = "k2")
+  void forgedTokenDoesNotMakeANewKeyInvalid(String keyId) throws Exception {
+    String forged = signWith(newKey("forged"));
+    assertThat(provider.authenticate(forged)).isEmpty();
+    key = newKey(keyId);
+    Files.writeString(directory.resolve("keys.json"), publicKeys());
+    String token = signWith(key);
+
+    assertCannotCheck(() -> provider.authenticate(token));
+    assertThat(provider.authenticate(forged)).isEmpty();
+    assertThat(provider.outages()).isEmpty();
+    now = now.plus(ProviderKeys.MIN_LOAD_INTERVAL);
+
+    assertThat(provider.authenticate(token)).isPresent();
+  }
+
+  /** The shapes of the access tokens of Keycloak, Amazon Cognito, Auth0 and Microsoft Entra ID. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          account   | realm_access.roles      | ada.l     | 'aud':'account','realm_access':{'roles':['ops']},'preferred_username':'ada.l'
+          4f2k      | cognito:groups          | ada       | 'client_id':'4f2k','cognito:groups':['ops']
+          https://o | https://a.example/roles | ada       | 'aud':['https://o','https://u'],'https://a.example/roles':['ops']
+          api://o   | roles                   | a@example | 'aud':'api://o','roles':['ops'],'upn':'a@example'
+          """)
+  void acceptsDefaultTokensWithTwoSettings(String audience, String claim, String name, String json)
+      throws Exception {
+    var keys = Optional.of(directory.resolve("keys.json").toString());
+    var config =
+        new ProviderConfig(ISSUER, List.of(audience), keys, claim, PERMISSIONS, RateLimits.NONE);
+    JWTClaimsSet.Builder claims = claims().audience((String) null).claim("groups", null);
+    JWTClaimsSet.parse("{" + json.replace('\'', '"') + "}").getClaims().forEach(claims::claim);
+
+    Principal principal =
+        new JwtAuthenticator(List.of(config), clock).authenticate(sign(claims, key)).orElseThrow();
+
+    assertThat(principal.permissions().allows(Action.OPERATE)).isTrue();
+    assertThat(principal.name()).isEqualTo(name);
+    assertThat(principal.permissions().owner().id()).isEqualTo("provider:ada");
+  }
+
+  private static ECKey newKey(String keyId) throws Exception {
+    return new ECKeyGenerator(Curve.P_256).keyID(keyId).generate();
+  }
+
+  private String signWith(ECKey signingKey) throws Exception {
+    var header = new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(signingKey.getKeyID()).build();
+    SignedJWT token = new SignedJWT(header, claims().build());
+    token.sign(new ECDSASigner(signingKey));
+    return token.serialize();
+  }
+
+  private void assertRejected(String token, String reason) {
+    assertThatThrownBy(() -> provider.authenticate(token))
+        .hasMessageContaining(reason)
+        .isInstanceOfSatisfying(
+            ServiceException.class,
+            e -> assertThat(e.error().code()).isEqualTo(ErrorCode.UNAUTHENTICATED));
+  }
+
+  private static void assertCannotCheck(ThrowingCallable check) {
+    assertThatThrownBy(check)
+        .isInstanceOfSatisfying(
+            ServiceException.class, e -> assertThat(e.error().code().retriable()).isTrue());
   }
 
   private static void stubResponse(HttpServer server, String path, String body) {
