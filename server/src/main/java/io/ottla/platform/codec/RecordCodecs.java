@@ -108,7 +108,7 @@ public final class RecordCodecs {
   private BinaryCodec<Object> derive(Type type, @Nullable HeapBytes charge) {
     return cast(
         switch (type) {
-          case Class<?> known when handWritten.get(known) instanceof BinaryCodec<?> codec -> codec;
+          case Class<?> known when handWritten.containsKey(known) -> handWritten.get(known);
           case Class<?> record when record.isRecord() -> ofRecord(record);
           case Class<?> constants when constants.isEnum() -> ofEnum(constants);
           case Class<?> cases when cases.isSealed() -> ofCases(cases);

@@ -43,7 +43,7 @@ import java.util.stream.Stream;
  */
 public final class PartitionProducers {
   /** The footprint of an empty window and of the snapshot that it is restored from. */
-  private static final int WINDOW_HEAP_BYTES = 448;
+  static final int WINDOW_HEAP_BYTES = 448;
 
   private static final Interner<ProducerKey> KEYS = Interner.newWeakInterner();
 

@@ -40,6 +40,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -442,9 +443,8 @@ public final class GroupOffsets {
     return switch (auditIfRejected(audit, reply)) {
       case KafkaGroupReply.Ready(List<TopicPartition> inUse) -> {
         for (TopicPartition id : inUse) {
-          errors.put(
-              new NamedTopicPartition(topicNames.remove(id), id.partition()),
-              ErrorCode.GROUP_ACTIVE);
+          String topic = Objects.requireNonNull(topicNames.remove(id));
+          errors.put(new NamedTopicPartition(topic, id.partition()), ErrorCode.GROUP_ACTIVE);
         }
         auditDeletion(audit, topicNames);
         yield new KafkaGroupReply.Ready<>(
