@@ -89,8 +89,8 @@ public final class RequestForwarder implements AutoCloseable {
   }
 
   /**
-   * Closes connections to nodes that lost leadership. Such a node gets a grace period to respond,
-   * but may be partitioned and never do so.
+   * Closes connections to nodes that lost leadership or are silent. Such a node gets a grace period
+   * to respond, but may be partitioned and never do so.
    */
   private Duration closeStaleUpstreams() {
     upstreams.values().stream()

@@ -62,12 +62,12 @@ final class Upstream implements AutoCloseable {
       new ForwardingTarget(OptionalInt::empty, Optional.empty(), OptionalLong.empty());
 
   /**
-   * When the target was first seen to resolve to a different node, or empty if it does not.
-   * Accessed only by the monitor thread.
+   * When the node was first seen to be replaced or unreachable, or empty if it is neither. Accessed
+   * only by the monitor thread.
    */
   private OptionalLong staleSinceNanos = OptionalLong.empty();
 
-  private Upstream(int node, PeerConnection connection, ClientInfo client) throws IOException {
+  Upstream(int node, PeerConnection connection, ClientInfo client) throws IOException {
     this.node = node;
     this.connection = connection;
     this.http = new OutboundConnection(connection.socket());
@@ -94,12 +94,15 @@ final class Upstream implements AutoCloseable {
   }
 
   /**
-   * Returns whether a different node has been responsible for the latest request for longer than
-   * the grace period. Called only by the forwarder's monitor thread.
+   * Returns whether the node has been replaced as the target of the latest request, or has been
+   * unreachable without a successor, for longer than the grace period. Called only by the
+   * forwarder's monitor thread.
    */
   boolean isStale(IntPredicate isReachable) {
     long now = System.nanoTime();
-    boolean targetChanged = target.node().get().orElse(node) != node;
+    OptionalInt responsible = target.node().get();
+    boolean targetChanged =
+        responsible.isPresent() ? responsible.getAsInt() != node : !isReachable.test(node);
     staleSinceNanos =
         targetChanged ? OptionalLong.of(staleSinceNanos.orElse(now)) : OptionalLong.empty();
     long staleNanos = now - staleSinceNanos.orElse(now);

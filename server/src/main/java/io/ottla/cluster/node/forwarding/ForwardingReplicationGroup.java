@@ -104,6 +104,9 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
         }
       }
     }
+    // An isolated node never learns of a successor, and would wait for each call to time out.
+    Optional.ofNullable(leaderClient)
+        .ifPresent(client -> client.setSilent(!statuses.containsKey(client.node())));
     remoteStatus = Optional.ofNullable(newest);
     if (!before.equals(leadership())) {
       notifyListeners();

@@ -60,6 +60,7 @@ final class LeaderClient implements WorkerLender.RemoteLeader {
   private final Map<Thread, CompletableFuture<PeerConnection>> pendingConnects =
       new ConcurrentHashMap<>();
   private volatile boolean closed;
+  private volatile boolean isSilent;
   private volatile long nextWarningNanos = System.nanoTime();
 
   interface ConnectionFactory {
@@ -187,7 +188,7 @@ final class LeaderClient implements WorkerLender.RemoteLeader {
     for (PeerConnection pooled = idle.pollFirst();
         pooled != null && !closed;
         pooled = idle.pollFirst()) {
-      if (!validate || pooled.isAlive()) {
+      if (validate ? pooled.isAlive() : pooled.isOpen()) {
         return pooled;
       }
       pooled.close();
@@ -198,13 +199,15 @@ final class LeaderClient implements WorkerLender.RemoteLeader {
     var future = new CompletableFuture<PeerConnection>();
     pendingConnects.put(Thread.currentThread(), future);
     try {
-      if (closed) {
-        throw new SocketException("it is no longer the leader");
+      if (closed || isSilent) {
+        future.cancel(false);
+      } else {
+        Thread.startVirtualThread(() -> open(future));
       }
-      Thread.startVirtualThread(() -> open(future));
       return future.join();
     } catch (CancellationException e) {
-      throw new SocketException("it is no longer the leader", e);
+      throw new SocketException(
+          closed ? "it is no longer the leader" : "it has stopped responding", e);
     } catch (CompletionException e) {
       throw new SocketException(
           "failed to connect: " + LeaderCallException.describe(e.getCause()), e);
@@ -225,16 +228,32 @@ final class LeaderClient implements WorkerLender.RemoteLeader {
     }
   }
 
+  /**
+   * Sets whether the status of the leader's node has expired. If so, aborts all calls, and rejects
+   * new ones. Never blocks.
+   */
+  void setSilent(boolean silent) {
+    isSilent = silent;
+    if (silent) {
+      cancelConnects();
+      abortCalls();
+    }
+  }
+
+  private void cancelConnects() {
+    pendingConnects.values().forEach(future -> future.cancel(false));
+  }
+
   /** Rejects new calls, and aborts in-flight calls after a grace period. Never blocks. */
   void close() {
     closed = true;
-    pendingConnects.values().forEach(future -> future.cancel(false));
+    cancelConnects();
     CompletableFuture.delayedExecutor(
             CLOSE_GRACE_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
         .execute(this::abortCalls);
   }
 
-  /** Ends the grace period of a closed client. Never blocks. */
+  /** Ends the calls in flight, whose outcome is then unknown. Never blocks. */
   void abortCalls() {
     connections.forEach(PeerConnection::close);
   }

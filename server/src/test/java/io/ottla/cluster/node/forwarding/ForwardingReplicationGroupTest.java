@@ -150,7 +150,27 @@ class ForwardingReplicationGroupTest {
     assertAbortsForwardedProposal(() -> group.onStatuses(Map.of(3, leaderStatus(3, 2))));
   }
 
-  private void assertAbortsForwardedProposal(Runnable electSuccessor) throws Exception {
+  @Test
+  void expiryOfTheLeadersStatusAbortsProposalWithoutASuccessor() throws Exception {
+    assertAbortsForwardedProposal(() -> group.onStatuses(Map.of()));
+  }
+
+  @Test
+  void leaderIsCalledOnlyWhileItsStatusIsRecent() {
+    group.onStatuses(Map.of(2, leaderStatus(2, 1)));
+    LeaderClient client = group.leaderClient().orElseThrow();
+
+    group.onStatuses(Map.of());
+    assertThat(client.submit(ByteBuffer.allocate(1)))
+        .isInstanceOf(ProposalOutcome.NotAppended.class);
+    assertThat(peers.attempts).isEmpty();
+
+    group.onStatuses(Map.of(2, leaderStatus(2, 1)));
+    assertThat(group.submitBlocking(1, ByteBuffer.allocate(1))).isDone();
+    assertThat(peers.attempts).containsExactly("2/leader");
+  }
+
+  private void assertAbortsForwardedProposal(Runnable loseLeader) throws Exception {
     var received = new CountDownLatch(1);
     var response = new CompletableFuture<Frame>();
     var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -172,7 +192,7 @@ class ForwardingReplicationGroupTest {
                 Thread::startVirtualThread);
         assertThat(received.await(HangTimeout.SECONDS, TimeUnit.SECONDS)).isTrue();
 
-        electSuccessor.run();
+        loseLeader.run();
 
         assertThat(connection.isOpen()).isFalse();
         assertThat(outcome.get(HangTimeout.SECONDS, TimeUnit.SECONDS))
