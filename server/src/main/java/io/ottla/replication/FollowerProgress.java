@@ -37,11 +37,6 @@ record FollowerProgress(
     return peers.entrySet().stream().filter(peer -> peer.getValue().leaderReady()).findAny();
   }
 
-  /** Returns whether this replica or a reachable member is a leader that accepts entries. */
-  boolean hasReadyLeader() {
-    return local.leaderReady() || leaderAmongPeers().isPresent();
-  }
-
   /**
    * Returns whether another member is the leader and has applied more entries than this replica.
    */

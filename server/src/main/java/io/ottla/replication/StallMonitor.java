@@ -12,10 +12,8 @@ import io.ottla.replication.transport.RaftBrokerConfig;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -32,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * is reported as stalled and its leadership is transferred. If it is still the leader after twice
  * the timeout, the broker fails and disconnects, so that the other members can elect a leader. A
  * stalled election also fails the broker. If a replica has no leader or is not catching up, the
- * reason is logged.
+ * reason is logged once.
  */
 public final class StallMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StallMonitor.class);
@@ -46,9 +44,6 @@ public final class StallMonitor implements AutoCloseable {
    */
   static final String CATCH_UP = "catch-up";
 
-  /** Number of stall timeouts between repeated warnings that a replica is not catching up. */
-  private static final int TIMEOUTS_PER_WARNING = 6;
-
   private final RaftBrokerConfig config;
   private final ClusterNetwork network;
   private final Collection<HostedReplica> replicas;
@@ -60,11 +55,8 @@ public final class StallMonitor implements AutoCloseable {
   private final Watchdog watchdog;
   private final Set<Integer> transfersInProgress = ConcurrentHashMap.newKeySet();
 
-  /**
-   * For each group, the number of stall timeouts that its replica had spent without catching up at
-   * the last check. Confined to the watchdog thread.
-   */
-  private final Map<Integer, Integer> lagTimeoutCounts = new HashMap<>();
+  /** The groups whose replica was logged as not catching up. Confined to the watchdog thread. */
+  private final Set<Integer> laggingGroups = new HashSet<>();
 
   /** Identifies a monitored task across checks. */
   private record TaskKey(GroupReplica replica, String operation) {}
@@ -200,9 +192,9 @@ public final class StallMonitor implements AutoCloseable {
         Watchdog.CHECKS_PER_TIMEOUT,
         timeoutCount -> {
           replica.progress().setStalled(CATCH_UP, timeoutCount > 0 && progress.lagsBehindLeader());
-          boolean countChanged =
-              !Objects.equals(lagTimeoutCounts.put(group, timeoutCount), timeoutCount);
-          if (countChanged && timeoutCount % TIMEOUTS_PER_WARNING == 1) {
+          if (timeoutCount == 0) {
+            laggingGroups.remove(group);
+          } else if (laggingGroups.add(group)) {
             LOG.warn(
                 "replica is not catching up: cluster={} {} group={} reason={}",
                 network.clusterId(),
@@ -211,7 +203,7 @@ public final class StallMonitor implements AutoCloseable {
                 progress.outOfSyncReason());
           }
         },
-        /* isWaiting= */ !progress.hasReadyLeader());
+        /* isError= */ false);
   }
 
   /** Fails the broker on a separate thread, since the failure listener may block. */

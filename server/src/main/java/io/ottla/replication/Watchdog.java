@@ -56,8 +56,8 @@ final class Watchdog implements AutoCloseable {
    * @param timeoutChecks the number of checks without progress after which the task is stalled
    * @param onStalled called on every check while the task is stalled, with the number of timeouts
    *     elapsed (at least 1), and with 0 when the task resumes; must not block
-   * @param isWaiting whether the task cannot progress for an external reason, which its owner logs.
-   *     Such checks count towards {@code onStalled}, but not towards logging an error
+   * @param isError whether a stall is logged as an error. False for a task that depends on other
+   *     brokers, whose owner logs the reason
    */
   record MonitoredTask(
       Object key,
@@ -65,25 +65,19 @@ final class Watchdog implements AutoCloseable {
       Supplier<OptionalLong> progress,
       int timeoutChecks,
       Consumer<Integer> onStalled,
-      boolean isWaiting) {
+      boolean isError) {
     MonitoredTask(
         Object key,
         String name,
         Supplier<OptionalLong> progress,
         int timeoutChecks,
         Consumer<Integer> onStalled) {
-      this(key, name, progress, timeoutChecks, onStalled, false);
+      this(key, name, progress, timeoutChecks, onStalled, true);
     }
   }
 
-  /**
-   * A task's last progress counter, and the number of later checks that found it unchanged.
-   *
-   * @param waitingChecks the number of those checks at which the task was waiting
-   * @param logged whether the stall has been logged
-   */
-  private record Observation(
-      long progress, int unchangedChecks, int waitingChecks, boolean stalled, boolean logged) {}
+  /** A task's last progress counter, and the number of later checks that found it unchanged. */
+  private record Observation(long progress, int unchangedChecks, boolean stalled) {}
 
   /**
    * Creates a watchdog, which is inactive until {@link #start}.
@@ -153,7 +147,7 @@ final class Watchdog implements AutoCloseable {
       if (progress.isEmpty() || previous == null || previous.progress() != progress.getAsLong()) {
         clearStall(task, previous);
         if (progress.isPresent()) {
-          observations.put(task.key(), new Observation(progress.getAsLong(), 0, 0, false, false));
+          observations.put(task.key(), new Observation(progress.getAsLong(), 0, false));
         } else {
           observations.remove(task.key());
         }
@@ -162,13 +156,9 @@ final class Watchdog implements AutoCloseable {
       idleTracker.markActive();
       int unchangedChecks = previous.unchangedChecks() + 1;
       boolean stalled = unchangedChecks >= task.timeoutChecks();
-      int waitingChecks = previous.waitingChecks() + (task.isWaiting() ? 1 : 0);
-      boolean isError = unchangedChecks - waitingChecks >= task.timeoutChecks();
-      observations.put(
-          task.key(),
-          new Observation(previous.progress(), unchangedChecks, waitingChecks, stalled, isError));
+      observations.put(task.key(), new Observation(previous.progress(), unchangedChecks, stalled));
       if (stalled) {
-        if (isError && !previous.logged()) {
+        if (task.isError() && !previous.stalled()) {
           LOG.error(
               "task stalled: {} task={} progress={}", logField, task.name(), previous.progress());
         }
@@ -180,7 +170,7 @@ final class Watchdog implements AutoCloseable {
 
   private void clearStall(MonitoredTask task, @Nullable Observation previous) {
     if (previous != null && previous.stalled()) {
-      if (previous.logged()) {
+      if (task.isError()) {
         LOG.warn("stalled task resumed: {} task={}", logField, task.name());
       }
       task.onStalled().accept(0);

@@ -7,9 +7,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Drops redundant Ratis warnings. Each broker has its own pause monitor, so only the first report
- * of a process pause is logged. The interrupt of a closing journal's writer is intentional, and is
- * not logged at all. Nor is a request from an earlier term, which any leader change can cause.
+ * Drops redundant Ratis warnings. Each broker has its own pause monitor, and each follower its own
+ * timer, so only the first report of a process pause is logged. The interrupt of a closing
+ * journal's writer is intentional, and is not logged at all. Nor is a request from an earlier term,
+ * which any leader change can cause, or the state of each follower after a lost leadership.
  * Instantiated by {@code logback.xml}. Thread-safe.
  */
 public final class RatisLogFilter extends Filter<ILoggingEvent> {
@@ -27,6 +28,7 @@ public final class RatisLogFilter extends Filter<ILoggingEvent> {
     String message = String.valueOf(event.getFormattedMessage());
     boolean isPause =
         message.contains("Detected pause in JVM")
+            || message.contains("Unexpected long sleep")
             || message.contains("longer than the step-down-threshold");
     boolean isRedundant = isPause ? !recordPause(event) : isRoutine(message);
     return isRedundant ? FilterReply.DENY : FilterReply.NEUTRAL;
@@ -34,6 +36,7 @@ public final class RatisLogFilter extends Filter<ILoggingEvent> {
 
   private static boolean isRoutine(String message) {
     return message.endsWith("got interrupted while still running")
+        || (message.startsWith("Follower ") && message.contains("lastRpcResponseTime="))
         || (message.contains("Failed to recognize") && message.contains(" < currentTerm"));
   }
 

@@ -36,7 +36,6 @@ class StallLoggingTest {
       (Logger) LoggerFactory.getLogger(Watchdog.class.getPackageName());
 
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
-  private boolean isWaiting = true;
 
   @BeforeEach
   void captureLog() {
@@ -83,7 +82,7 @@ class StallLoggingTest {
   }
 
   @Test
-  void stallIsLoggedOnceAFullTimeoutAfterWaitingEnds() {
+  void stallIsLoggedOnceUnlessItsOwnerLogsTheReason() {
     var watchdog =
         new Watchdog(
             1,
@@ -92,18 +91,19 @@ class StallLoggingTest {
             IdleTracker.ALWAYS_ACTIVE,
             () ->
                 List.of(
+                    new MonitoredTask("a", "work", () -> OptionalLong.of(7), 2, _ -> {}),
                     new MonitoredTask(
-                        "key", "work", () -> OptionalLong.of(7), 2, _ -> {}, isWaiting)),
+                        "b",
+                        "work of a peer",
+                        () -> OptionalLong.of(7),
+                        2,
+                        _ -> {},
+                        /* isError= */ false)),
             () -> {});
+
     for (int i = 0; i < 10; i++) {
       watchdog.checkAll();
     }
-    isWaiting = false;
-    watchdog.checkAll();
-    assertThat(lines("task=work")).isEmpty();
-
-    watchdog.checkAll();
-    watchdog.checkAll();
 
     assertThat(lines("task=work")).containsExactly("task stalled: broker=1 task=work progress=7");
   }

@@ -2,6 +2,10 @@ package io.ottla.replication.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.ottla.replication.RaftBroker;
 import io.ottla.replication.TestCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -16,10 +20,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tests the effect of single faults on replication and leadership, with three nodes connected by
@@ -204,6 +210,18 @@ class RemoteLinkTest {
     Duration electionTimeout = Duration.ofMinutes(1);
     ReplicationSettings settings =
         TestCluster.withTimeouts(electionTimeout, electionTimeout, Duration.ofSeconds(3));
+    // SLF4J returns a substitute while another thread initializes it.
+    var watchdogLog =
+        (Logger)
+            Awaitility.await()
+                .until(
+                    () -> LoggerFactory.getLogger("io.ottla.replication.Watchdog"),
+                    Logger.class::isInstance);
+    var appender = new ListAppender<ILoggingEvent>();
+    appender.list = new CopyOnWriteArrayList<>();
+    appender.start();
+    watchdogLog.setLevel(Level.WARN);
+    watchdogLog.addAppender(appender);
     try (RemoteTestCluster cluster = start(settings)) {
       cluster.awaitPreferredLeader();
       cluster.awaitConvergence();
@@ -226,6 +244,12 @@ class RemoteLinkTest {
       cluster.proxy(1, 3).setBlocked(false);
       Awaitility.await().until(() -> !follower.status(RemoteTestCluster.GROUP).isStalled());
       assertThat(follower.outOfSyncReason(RemoteTestCluster.GROUP)).isEmpty();
+      assertThat(appender.list)
+          .extracting(ILoggingEvent::getFormattedMessage)
+          .noneMatch(line -> line.contains("catch-up"));
+    } finally {
+      watchdogLog.detachAppender(appender);
+      watchdogLog.setLevel(null);
     }
   }
 

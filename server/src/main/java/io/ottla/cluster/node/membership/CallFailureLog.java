@@ -5,6 +5,7 @@ import io.ottla.replication.rpc.RpcRequest;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,17 +31,26 @@ final class CallFailureLog {
     nextWarningNanos.remove(new CallTarget(node, request.getClass()));
   }
 
-  void onFailure(int node, RpcRequest<?> request, IOException failure) {
+  /** Forgets the failures of unreachable nodes, so that their next start has a grace period too. */
+  void retainNodes(Set<Integer> reachable) {
+    nextWarningNanos.keySet().removeIf(target -> !reachable.contains(target.node()));
+  }
+
+  /** Returns whether the failure was logged. */
+  boolean onFailure(int node, RpcRequest<?> request, IOException failure, long nowNanos) {
     var target = new CallTarget(node, request.getClass());
-    long nowNanos = System.nanoTime();
+
     long dueNanos = nextWarningNanos.computeIfAbsent(target, _ -> nowNanos + GRACE_NANOS);
-    if (nowNanos - dueNanos >= 0
-        && nextWarningNanos.replace(target, dueNanos, nowNanos + WARNING_INTERVAL_NANOS)) {
+    boolean isDue =
+        nowNanos - dueNanos >= 0
+            && nextWarningNanos.replace(target, dueNanos, nowNanos + WARNING_INTERVAL_NANOS);
+    if (isDue) {
       LOG.warn(
           "requests to a node keep failing: node={} request={} error={}",
           node,
           request.getClass().getSimpleName(),
           LeaderCallException.describe(failure));
     }
+    return isDue;
   }
 }

@@ -112,7 +112,7 @@ final class NodeRpc implements PeerService {
       failureLog.onSuccess(node, request);
       return response;
     } catch (IOException e) {
-      failureLog.onFailure(node, request, e);
+      failureLog.onFailure(node, request, e, System.nanoTime());
       throw e;
     }
   }
@@ -121,6 +121,10 @@ final class NodeRpc implements PeerService {
     if (statusTracker.member(node).isEmpty()) {
       throw new IOException("node " + node + " is unreachable");
     }
+  }
+
+  CallFailureLog failureLog() {
+    return failureLog;
   }
 
   /** Closes the pooled connections. */

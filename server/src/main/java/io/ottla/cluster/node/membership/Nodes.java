@@ -231,6 +231,7 @@ public final class Nodes implements AutoCloseable {
         Collections.max(List.of(BrokenLinks.MIN_DURATION, config.settings().electionTimeoutMax())));
     wrongClocks.update(statusTracker.clocksMsByNode(), clock.millis());
     if (hasChanged) {
+      rpc.failureLog().retainNodes(statuses.keySet());
       checkCompatibility();
       statusListeners.forEach(Runnable::run);
     }
