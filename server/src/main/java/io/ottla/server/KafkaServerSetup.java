@@ -14,6 +14,7 @@ import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import io.ottla.service.Services;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,8 @@ import org.slf4j.LoggerFactory;
  */
 final class KafkaServerSetup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaServerSetup.class);
+
+  private static final Duration SHARE_DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
   private final Deployment deployment;
   private final Supplier<KafkaServer> serverFactory;
@@ -141,6 +144,12 @@ final class KafkaServerSetup implements AutoCloseable {
           .ifPresent(text -> endpoints.add("Kafka: " + text + " for cluster " + cluster.name()));
     }
     return endpoints.isEmpty() ? List.of("Kafka: off") : endpoints;
+  }
+
+  /** Blocks for up to five seconds, until share consumers have acknowledged their records. */
+  void drainShareSessions() {
+    Optional.ofNullable(server)
+        .ifPresent(started -> started.drainShareSessions(SHARE_DRAIN_TIMEOUT));
   }
 
   @Override

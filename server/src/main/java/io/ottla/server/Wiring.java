@@ -353,10 +353,12 @@ final class Wiring {
   }
 
   /**
-   * Shuts down gracefully: reports not ready, transfers leadership, completes in-flight requests,
-   * and fsyncs all data. Clients are served until other nodes have taken over.
+   * Shuts down gracefully: drains share sessions, reports not ready, transfers leadership,
+   * completes in-flight requests, and fsyncs all data. Clients are served until other nodes have
+   * taken over.
    */
   void close() throws IOException {
+    kafka.drainShareSessions();
     services.webhooks().stop();
     deployment.beginShutdown();
     deployment.endLongPolls();

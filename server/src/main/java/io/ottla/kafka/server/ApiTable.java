@@ -7,6 +7,7 @@ import io.ottla.kafka.handler.fetch.FetchApis;
 import io.ottla.kafka.handler.group.GroupApis;
 import io.ottla.kafka.handler.produce.ProduceApis;
 import io.ottla.kafka.handler.share.ShareGroups;
+import io.ottla.kafka.handler.share.ShareSessions;
 import io.ottla.kafka.handler.topic.TopicApis;
 import io.ottla.kafka.handler.transaction.TransactionApis;
 import io.ottla.kafka.request.Api;
@@ -50,7 +51,7 @@ public final class ApiTable {
   }
 
   /** Returns the table of all supported APIs. */
-  static ApiTable standard(AutoTopicCreation autoCreation) {
+  static ApiTable standard(AutoTopicCreation autoCreation, ShareSessions shareSessions) {
     return of(
         Stream.of(
                 ClusterApis.all(autoCreation),
@@ -59,7 +60,7 @@ public final class ApiTable {
                 FetchApis.all(),
                 TransactionApis.all(),
                 GroupApis.all(),
-                ShareGroups.apis(),
+                ShareGroups.apis(shareSessions),
                 TopicApis.all(autoCreation.isEnabled()))
             .<Api<?>>flatMap(List::stream)
             .toList());

@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.handler.share.ShareSessions;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.audit.AuditLog;
@@ -23,6 +24,7 @@ import org.apache.kafka.common.utils.internals.ImplicitLinkedHashMultiCollection
  */
 public final class KafkaServer implements AutoCloseable {
   private final KafkaServerContext context;
+  private final ShareSessions shareSessions;
   private final Set<KafkaListener> listeners = ConcurrentHashMap.newKeySet();
 
   /**
@@ -60,8 +62,9 @@ public final class KafkaServer implements AutoCloseable {
         new Timeouts(Duration.ofMinutes(10), Duration.ofSeconds(60), Duration.ofSeconds(30));
   }
 
-  private KafkaServer(KafkaServerContext context) {
+  private KafkaServer(KafkaServerContext context, ShareSessions shareSessions) {
     this.context = context;
+    this.shareSessions = shareSessions;
   }
 
   /**
@@ -70,12 +73,17 @@ public final class KafkaServer implements AutoCloseable {
    * @param autoCreateTopics whether missing topics are created on first use
    */
   public static KafkaServer start(Config config, Services services, boolean autoCreateTopics) {
-    ApiTable apis = ApiTable.standard(new AutoTopicCreation(autoCreateTopics));
-    return start(config, services, apis, services.kafkaMetrics());
+    var shareSessions = new ShareSessions();
+    ApiTable apis = ApiTable.standard(new AutoTopicCreation(autoCreateTopics), shareSessions);
+    return start(config, services, apis, shareSessions, services.kafkaMetrics());
   }
 
   static KafkaServer start(
-      Config config, Services services, ApiTable apis, KafkaRequestMetrics metrics) {
+      Config config,
+      Services services,
+      ApiTable apis,
+      ShareSessions shareSessions,
+      KafkaRequestMetrics metrics) {
     if (ImplicitLinkedHashMultiCollection.class.getSuperclass() != AbstractCollection.class) {
       throw new IllegalStateException(
           "the server's jar must precede kafka-clients on the class path");
@@ -89,7 +97,8 @@ public final class KafkaServer implements AutoCloseable {
                 config.timeouts().read(),
                 config.timeouts().write()),
             metrics);
-    return new KafkaServer(new KafkaServerContext(config, apis, services, quotas, metrics));
+    return new KafkaServer(
+        new KafkaServerContext(config, apis, services, quotas, metrics), shareSessions);
   }
 
   /**
@@ -111,6 +120,11 @@ public final class KafkaServer implements AutoCloseable {
   /** Returns the components shared by all connections. */
   KafkaServerContext context() {
     return context;
+  }
+
+  /** Begins a graceful shutdown. See {@link ShareSessions#drain}. */
+  public void drainShareSessions(Duration timeout) {
+    shareSessions.drain(timeout);
   }
 
   /** Closes all listeners, waiting up to one second for in-flight requests. */

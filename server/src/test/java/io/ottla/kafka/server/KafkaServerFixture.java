@@ -2,6 +2,7 @@ package io.ottla.kafka.server;
 
 import io.ottla.cluster.api.SafeMode;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.kafka.handler.share.ShareSessions;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.ListenerBroker;
@@ -55,6 +56,7 @@ final class KafkaServerFixture implements AutoCloseable {
                 new AuditLog()),
             null,
             ApiTable.of(apis),
+            new ShareSessions(),
             metrics);
   }
 

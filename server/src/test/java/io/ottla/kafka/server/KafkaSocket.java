@@ -22,10 +22,10 @@ import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /** A connection to a Kafka port on loopback, without retries. Any thread may close it. */
-final class KafkaSocket implements AutoCloseable {
+public final class KafkaSocket implements AutoCloseable {
   private final Socket socket = new Socket();
 
-  KafkaSocket(int port) throws IOException {
+  public KafkaSocket(int port) throws IOException {
     socket.setReceiveBufferSize(64 * 1024);
     socket.setSoTimeout(HangTimeout.MILLIS);
     socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
@@ -55,7 +55,7 @@ final class KafkaSocket implements AutoCloseable {
   }
 
   /** Sends a request that must get a response. */
-  AbstractResponse call(int version, ApiMessage body) throws IOException {
+  public AbstractResponse call(int version, ApiMessage body) throws IOException {
     return tryCall(version, body)
         .orElseThrow(() -> new EOFException("no response to " + ApiKeys.forId(body.apiKey())));
   }

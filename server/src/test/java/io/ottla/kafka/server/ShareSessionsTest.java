@@ -18,12 +18,15 @@ import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData.AcknowledgePartition;
@@ -109,6 +112,28 @@ class ShareSessionsTest {
       assertThat(fetch(second, "second", 1, 0)).isFalse();
       assertThat(accept(first, "first", 0).error()).isEqualTo(Errors.NONE);
       assertThat(fetch(second, "second", 1, HangTimeout.MILLIS)).isTrue();
+    }
+  }
+
+  @Test
+  void drainAcquiresNoMoreRecordsAndWaitsForTheAcknowledgements() throws Exception {
+    try (var stopping = TestKafkaServers.start(cluster.services(), /* autoCreateTopics= */ false);
+        var socket = new KafkaSocket(stopping.listen(cluster.listenerBroker(), 0).port())) {
+      assertThat(fetch(socket, "m", 0, 0)).isTrue();
+      stopping.drainShareSessions(Duration.ZERO);
+      CompletableFuture<Long> inFlightAfterDrain =
+          CompletableFuture.supplyAsync(
+              () -> {
+                stopping.drainShareSessions(HangTimeout.DURATION.multipliedBy(2));
+                return queue.counts().inFlight();
+              },
+              Thread::startVirtualThread);
+
+      assertThat(fetch(socket, "other", 1, 0)).isFalse();
+      assertThat(inFlightAfterDrain).isNotDone();
+      assertThat(acknowledge(socket, "m", 1, 0)).containsOnlyKeys(Errors.NONE);
+
+      assertThat(inFlightAfterDrain.get(HangTimeout.SECONDS, TimeUnit.SECONDS)).isZero();
     }
   }
 

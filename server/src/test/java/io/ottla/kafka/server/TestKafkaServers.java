@@ -1,6 +1,7 @@
 package io.ottla.kafka.server;
 
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.handler.share.ShareSessions;
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
@@ -45,12 +46,14 @@ public final class TestKafkaServers {
             new MemoryPool(memory.requestBytes()),
             KafkaServer.Timeouts.DEFAULT,
             new AuditLog());
+    var shareSessions = new ShareSessions();
     List<Api<?>> apis =
-        ApiTable.standard(new AutoTopicCreation(autoCreateTopics)).all().stream()
+        ApiTable.standard(new AutoTopicCreation(autoCreateTopics), shareSessions).all().stream()
             .filter(api -> !BUILT_IN_APIS.contains(api.key()))
             .<Api<?>>map(TestKafkaServers::withShapeCheck)
             .toList();
-    return KafkaServer.start(config, services, ApiTable.of(apis), services.kafkaMetrics());
+    return KafkaServer.start(
+        config, services, ApiTable.of(apis), shareSessions, services.kafkaMetrics());
   }
 
   private static <T extends ApiMessage> Api<T> withShapeCheck(Api<T> api) {
@@ -70,6 +73,6 @@ public final class TestKafkaServers {
 
   /** Returns all APIs that the server implements, in no particular order. */
   static Collection<Api<?>> allApis() {
-    return ApiTable.standard(NO_AUTO_CREATION).all();
+    return ApiTable.standard(NO_AUTO_CREATION, new ShareSessions()).all();
   }
 }

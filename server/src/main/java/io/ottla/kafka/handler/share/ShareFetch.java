@@ -25,6 +25,7 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.TakeMode;
+import io.ottla.state.queue.QueueResult.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -40,7 +41,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentMap;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData.ShareAcknowledgeTopicResponse;
@@ -70,7 +71,7 @@ final class ShareFetch {
       List.of(AckType.SKIP, AckType.ACCEPT, AckType.RELEASE, AckType.REJECT, AckType.RENEW);
 
   private final Call<?> call;
-  private final ConcurrentMap<Long, ShareSession> openSessions;
+  private final ShareSessions sessions;
   private final Map<PartitionId, PartitionData> responses = new LinkedHashMap<>();
   private final Map<PartitionId, List<Ack>> acks = new HashMap<>();
   private @Nullable ServedQueue queue;
@@ -83,17 +84,15 @@ final class ShareFetch {
   private int epoch;
   private long leaseId;
 
-  private ShareFetch(Call<?> call, ConcurrentMap<Long, ShareSession> openSessions) {
+  private ShareFetch(Call<?> call, ShareSessions sessions) {
     this.call = call;
-    this.openSessions = openSessions;
+    this.sessions = sessions;
   }
 
   static Response fetch(
-      Call<ShareFetchRequestData> call,
-      ConcurrentMap<Long, ShareSession> openSessions,
-      MemoryPool responseMemory) {
+      Call<ShareFetchRequestData> call, ShareSessions sessions, MemoryPool responseMemory) {
     ShareFetchRequestData request = call.body();
-    ShareFetch fetch = new ShareFetch(call, openSessions);
+    ShareFetch fetch = new ShareFetch(call, sessions);
     fetch.findSession(request.groupId(), request.memberId(), request.shareSessionEpoch());
     fetch.updateSession(request);
     boolean acquires =
@@ -111,6 +110,7 @@ final class ShareFetch {
           try {
             fetch.run(
                 limits,
+                sessions.beginFetch(waitEnded),
                 endWait -> {
                   var _ = waitEnded.thenRun(endWait);
                 });
@@ -118,15 +118,16 @@ final class ShareFetch {
           } catch (InterruptedException | RuntimeException | Error e) {
             limits.memory().close();
             throw e;
+          } finally {
+            sessions.endFetch(waitEnded);
           }
         },
         () -> waitEnded.complete(true));
   }
 
-  static Response acknowledge(
-      Call<ShareAcknowledgeRequestData> call, ConcurrentMap<Long, ShareSession> openSessions)
+  static Response acknowledge(Call<ShareAcknowledgeRequestData> call, ShareSessions sessions)
       throws InterruptedException {
-    ShareFetch fetch = new ShareFetch(call, openSessions);
+    ShareFetch fetch = new ShareFetch(call, sessions);
     fetch.findSession(
         call.body().groupId(), call.body().memberId(), call.body().shareSessionEpoch());
     for (var topic : call.body().topics()) {
@@ -138,7 +139,10 @@ final class ShareFetch {
         }
       }
     }
-    fetch.run(new ReadLimits(0, 0, Duration.ZERO), WaitingClient.ALWAYS_CONNECTED);
+    fetch.run(
+        new ReadLimits(0, 0, Duration.ZERO),
+        /* mayAcquire= */ false,
+        WaitingClient.ALWAYS_CONNECTED);
     return new Response.Ready(fetch.acknowledgeResponse());
   }
 
@@ -162,8 +166,8 @@ final class ShareFetch {
             queue.queue().id() + "/" + call.broker().brokerId() + "/" + member);
     ShareSession found =
         epoch == ShareSession.INITIAL_EPOCH && call.body() instanceof ShareFetchRequestData
-            ? ShareSession.open(queue, leaseId, openSessions, call.client().sessions())
-            : openSessions.get(leaseId);
+            ? ShareSession.open(queue, leaseId, sessions.open, call.client().sessions())
+            : sessions.open.get(leaseId);
     error = found == null ? Errors.SHARE_SESSION_NOT_FOUND : found.advanceEpoch(epoch);
     session = error == Errors.NONE ? found : null;
   }
@@ -231,7 +235,8 @@ final class ShareFetch {
     }
   }
 
-  private void run(ReadLimits limits, WaitingClient client) throws InterruptedException {
+  private void run(ReadLimits limits, boolean mayAcquire, WaitingClient client)
+      throws InterruptedException {
     if (error == Errors.SHARE_SESSION_NOT_FOUND && queue != null) {
       acknowledgeWithoutSession(queue);
     }
@@ -239,20 +244,17 @@ final class ShareFetch {
       responses.clear(); // the request has failed as a whole
       return;
     }
-    // Any broker on this node accepts acks, even if leadership has moved since the fetch.
-    ServedQueue localQueue =
+    // Only the leader acquires records, but any broker accepts acks, and forwards them to it.
+    ServedQueue fetched =
         queue.filtered(
-            candidate ->
-                (subscribed.contains(candidate.id())
-                        && call.broker().isLeaderOf(candidate.group().number()))
-                    || (acks.containsKey(candidate.id())
-                        && candidate.group().localLeader().isPresent()));
-    Map<QueueKey, List<Ack>> acksByKey = new HashMap<>();
+            partition ->
+                mayAcquire
+                    && subscribed.contains(partition.id())
+                    && call.broker().isLeaderOf(partition.group().number()));
+    Set<PartitionId> fetchedIds =
+        fetched.partitions().stream().map(QueuePartition::id).collect(Collectors.toSet());
     Set<PartitionId> unavailable = new HashSet<>(limits.maxEvents() == 0 ? Set.of() : subscribed);
-    for (QueuePartition partition : localQueue.partitions()) {
-      acksByKey.put(partition.key(), acks.getOrDefault(partition.id(), List.of()));
-      unavailable.remove(partition.id());
-    }
+    unavailable.removeAll(fetchedIds);
     call.budget().reserveElements(unavailable.size());
     unavailable.forEach(id -> responseFor(id).setErrorCode(unavailableError(id).code()));
     acks.keySet()
@@ -260,7 +262,13 @@ final class ShareFetch {
     forgetDeletedTopics(session);
     // Respond early if a partition has moved, or if the client acknowledges records of a partition
     // that it no longer fetches.
-    boolean acquires = subscribed.containsAll(acks.keySet());
+    boolean acquires = fetchedIds.containsAll(acks.keySet());
+    ServedQueue served =
+        acquires ? fetched : queue.filtered(partition -> acks.containsKey(partition.id()));
+    Map<QueueKey, List<Ack>> acksByKey = new HashMap<>();
+    for (QueuePartition partition : served.partitions()) {
+      acksByKey.put(partition.key(), acks.getOrDefault(partition.id(), List.of()));
+    }
     Duration wait = unavailable.isEmpty() ? limits.maxWait() : limits.maxWait().dividedBy(10);
     var readLimits =
         new ReadLimits(acquires ? limits.maxEvents() : 0, limits.maxBytes(), wait, limits.memory())
@@ -268,28 +276,23 @@ final class ShareFetch {
     TakeResult result =
         call.services()
             .takeEvents()
-            .take(
-                localQueue, new TakeRequest(leaseId, TakeMode.NEW, acksByKey, readLimits, client));
-    result
-        .ackResults()
-        .forEach(
-            (key, ackResult) -> {
-              PartitionId id = new PartitionId(key.topicId(), key.partition());
-              long ackCount =
-                  acks.getOrDefault(id, List.of()).stream()
-                      .mapToLong(a -> a.end() - a.first())
-                      .sum();
-              boolean allSettled = ackCount == ackResult.settledEvents();
-              responseFor(id)
-                  .setAcknowledgeErrorCode(
-                      (allSettled ? Errors.NONE : Errors.INVALID_RECORD_STATE).code());
-            });
+            .take(served, new TakeRequest(leaseId, TakeMode.NEW, acksByKey, readLimits, client));
+    result.ackResults().forEach(this::putAckResult);
     if (result.events().isEmpty() || !session.releaseEventsIfEnded()) {
-      putOutcome(result, localQueue, wait);
+      putOutcome(result, served, wait);
     }
     if (epoch == ShareSession.FINAL_EPOCH) {
       endSession();
     }
+  }
+
+  private void putAckResult(QueueKey key, AckAndTakeResult result) {
+    PartitionId id = new PartitionId(key.topicId(), key.partition());
+    long ackCount =
+        acks.getOrDefault(id, List.of()).stream().mapToLong(a -> a.end() - a.first()).sum();
+    Errors ackError =
+        ackCount == result.settledEvents() ? Errors.NONE : Errors.INVALID_RECORD_STATE;
+    responseFor(id).setAcknowledgeErrorCode(ackError.code());
   }
 
   private void forgetDeletedTopics(ShareSession current) {
@@ -312,7 +315,7 @@ final class ShareFetch {
     }
   }
 
-  private void putOutcome(TakeResult result, ServedQueue localQueue, Duration maxWait)
+  private void putOutcome(TakeResult result, ServedQueue served, Duration maxWait)
       throws InterruptedException {
     if (!result.events().isEmpty()) {
       putRecords(result.events(), responseFor(result.events().getFirst().partition().id()));
@@ -320,7 +323,7 @@ final class ShareFetch {
         .error()
         .filter(cause -> cause.code() == ErrorCode.BUCKET_UNAVAILABLE)
         .isPresent()) {
-      for (QueuePartition partition : localQueue.partitions()) {
+      for (QueuePartition partition : served.partitions()) {
         responseFor(partition.id()).setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
       }
       Thread.sleep(Math.min(maxWait.toMillis(), BUCKET_BACKOFF_MS));

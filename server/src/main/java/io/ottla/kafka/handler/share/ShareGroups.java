@@ -30,8 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
@@ -65,9 +63,9 @@ public final class ShareGroups {
   private ShareGroups() {}
 
   /** Returns the API definitions. All requests that they handle share one response memory pool. */
-  public static List<Api<?>> apis() {
+  public static List<Api<?>> apis(ShareSessions sessions) {
     MemoryPool responseMemory = new MemoryPool(RESPONSE_MEMORY_BYTES);
-    ConcurrentMap<Long, ShareSession> sessions = new ConcurrentHashMap<>();
+
     Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, sessions, responseMemory);
     Handler<ShareAcknowledgeRequestData> acknowledge =
         call -> ShareFetch.acknowledge(call, sessions);

@@ -179,6 +179,13 @@ final class ShareSession implements ConnectionSession {
     return hasEnded;
   }
 
+  /** Returns whether a replica on this node has records that await the member's acknowledgement. */
+  boolean hasRecords() {
+    return queue.refresh().stream()
+        .flatMap(served -> served.partitions().stream())
+        .anyMatch(partition -> partition.localReplicaHasLease(leaseId));
+  }
+
   private void releaseEvents() {
     Ack releaseAll =
         new Ack(AckType.ABANDON, leaseId, 0, Long.MAX_VALUE, 0, "the worker's share session ended");
