@@ -253,15 +253,6 @@ public final class Membership {
     return statuses;
   }
 
-  /** Returns the last broker status received from each node, regardless of its age. */
-  public SortedMap<Integer, BrokersStatus> lastBrokerStatuses() {
-    SortedMap<Integer, BrokersStatus> statuses = new TreeMap<>();
-    for (int node : ids()) {
-      statusTracker.lastStatus(node).ifPresent(status -> statuses.put(node, status.brokers()));
-    }
-    return statuses;
-  }
-
   /** Returns the last status received from a node, regardless of its age. */
   Optional<NodeStatus> lastStatus(int node) {
     return statusTracker.lastStatus(node);

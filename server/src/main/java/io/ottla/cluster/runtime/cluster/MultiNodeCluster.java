@@ -88,8 +88,10 @@ public final class MultiNodeCluster implements ClusterMode {
     return brokers;
   }
 
-  public ClusterLeaders leaders() {
-    return leaders;
+  /** Applies the latest statuses, keyed by node id. Never blocks. */
+  public void onStatuses(Map<Integer, BrokersStatus> statuses) {
+    leaders.onStatuses(statuses);
+    var _ = locator.listedEndpoints(); // records the addresses, even if no client asks for them
   }
 
   /**

@@ -18,7 +18,6 @@ import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.state.datagroup.DataGroupStateMachine;
 import io.ottla.state.partition.SegmentSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,7 +36,7 @@ import java.util.stream.IntStream;
 final class MultiNodeLocator extends BrokerLocator {
   private final UUID clusterId;
   private final Nodes nodes;
-  private final Map<Integer, BrokerEndpoint> lastListedEndpoints = new ConcurrentHashMap<>();
+  private final ListedNodes listedNodes = new ListedNodes();
 
   MultiNodeLocator(
       ClusterComponents components,
@@ -89,30 +88,10 @@ final class MultiNodeLocator extends BrokerLocator {
     return nodes.members().ids().stream().map(node -> endpointOfNode(node, statuses)).toList();
   }
 
-  /**
-   * Includes the last known addresses of unreachable nodes unless a majority is reachable, because
-   * clients may still reach them. Otherwise they are omitted, as Kafka omits fenced brokers: some
-   * admin calls wait for every listed broker.
-   */
   @Override
-  public List<BrokerEndpoint> listedEndpoints() {
-    List<Integer> ids = nodes.members().ids();
-    Map<Integer, BrokersStatus> recent = nodes.members().brokerStatuses();
-    boolean reachesMajority = 2 * recent.size() > ids.size();
-    Map<Integer, BrokersStatus> statuses =
-        reachesMajority ? recent : nodes.members().lastBrokerStatuses();
-    List<BrokerEndpoint> listed = new ArrayList<>();
-    for (int node : ids) {
-      BrokerEndpoint endpoint = endpointOfNode(node, statuses);
-      if (endpoint.isReachable()) {
-        lastListedEndpoints.put(node, endpoint);
-        listed.add(endpoint);
-      } else if (!reachesMajority && !recent.containsKey(node)) {
-        // The last status of a stopping node has no address, but the node may be running again.
-        Optional.ofNullable(lastListedEndpoints.get(node)).ifPresent(listed::add);
-      }
-    }
-    return List.copyOf(listed);
+  public synchronized List<BrokerEndpoint> listedEndpoints() {
+    boolean reachesMajority = 2 * nodes.members().brokerStatuses().size() > nodes.members().count();
+    return listedNodes.update(endpoints(), reachesMajority, System.nanoTime());
   }
 
   @Override

@@ -1,10 +1,13 @@
 package io.ottla.kafka.handler.cluster;
 
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.coordinator.GroupCoordinators;
 import java.util.List;
@@ -28,9 +31,9 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
   @Override
   public Response handle(Call<FindCoordinatorRequestData> call) {
     FindCoordinatorRequestData request = call.body();
-    Brokers brokers = Brokers.of(call.broker());
     var response = new FindCoordinatorResponseData();
     if (call.version() >= BATCHED_VERSION) {
+      Brokers brokers = Brokers.of(call.broker());
       List<Coordinator> coordinators =
           request.coordinatorKeys().stream()
               .distinct()
@@ -39,7 +42,7 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
       return new Response.Ready(
           new FindCoordinatorResponse(response.setCoordinators(coordinators)));
     }
-    Coordinator coordinator = findCoordinator(call, brokers, request.key());
+    Coordinator coordinator = awaitCoordinator(call);
     return new Response.Ready(
         new FindCoordinatorResponse(
             response
@@ -48,6 +51,27 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
                 .setNodeId(coordinator.nodeId())
                 .setHost(coordinator.host())
                 .setPort(coordinator.port())));
+  }
+
+  /**
+   * Waits for an election. librdkafka, which uses the unbatched versions, asks only three times
+   * within a second for the coordinator of a transaction's offsets, and then hangs.
+   */
+  private static Coordinator awaitCoordinator(Call<FindCoordinatorRequestData> call) {
+    String key = call.body().key();
+    try {
+      return LeaderRetry.call(
+          call.broker().cluster(),
+          () -> {
+            Coordinator found = findCoordinator(call, Brokers.of(call.broker()), key);
+            if (found.errorCode() == Errors.COORDINATOR_NOT_AVAILABLE.code()) {
+              throw new ServiceException(ErrorCode.NO_LEADER, found.errorMessage());
+            }
+            return found;
+          });
+    } catch (ServiceException e) {
+      return errorResult(key, Errors.COORDINATOR_NOT_AVAILABLE, e.error().detail());
+    }
   }
 
   private static Coordinator findCoordinator(
