@@ -93,9 +93,6 @@ public final class Erasures {
     if (!cluster.awaitCurrentView()) {
       throw cluster.staleViewError().exception();
     }
-    if (request.hasPlainTextKey()) {
-      TextKeys.validate(cluster.view(), topic, "keys");
-    }
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     if (!Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), deadlineNanos)) {
       throw ServiceError.of(
@@ -104,6 +101,9 @@ public final class Erasures {
                   + " partitions: every data group needs a leader")
           .retrySoon()
           .exception();
+    }
+    if (request.hasPlainTextKey()) {
+      TextKeys.validate(cluster, topic, "keys");
     }
     KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
     ErasureBound bound = LeaderRetry.call(cluster, () -> findBound(cluster, topic));

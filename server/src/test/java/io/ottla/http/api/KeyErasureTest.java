@@ -10,6 +10,7 @@ import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.content.schema.WireFormat;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
@@ -35,6 +36,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
 /** Erases keys on a single server. */
@@ -87,6 +91,53 @@ class KeyErasureTest {
       assertThat(list.toString()).doesNotContain("ann", "nobody", "YW5u");
       assertInvalidRequestsAreRejected(topic);
       assertTextKeysAreRejectedOnceKeysHaveASchema(topic);
+    }
+  }
+
+  /**
+   * The topic does not validate. Kafka's serializers can name a subject after the record, or use
+   * another registry.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "t-key, 3, 3",
+    "com.example.UserId, 0, 3",
+    "com.example.UserId, 3, 0",
+    "'', 0, 0",
+  })
+  void textKeysAreRejectedIfStoredKeysHaveASchema(
+      String subject, int batchesBefore, int batchesAfter) throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "none");
+      topic.send("POST", "/queue", "{'name':'q','topics':['t']}").ok(201);
+      String path = "/registry/c/subjects/" + subject + "/versions";
+      int id =
+          subject.isEmpty()
+              ? 7
+              : topic
+                  .send("POST", path, "{'schema':'{\\'type\\':\\'string\\'}'}")
+                  .ok(200)
+                  .required("id")
+                  .asInt();
+      String stored =
+          Base64.getEncoder().encodeToString(WireFormat.frame(id, new byte[] {6, 'u', '4', '2'}));
+      topic.publish(1, batchesBefore);
+      topic
+          .send(
+              "POST",
+              "/events",
+              "{'topic':'t','partition':1,'key_base64':'%s','value':1}".formatted(stored))
+          .ok(201);
+      topic.publish(1, batchesAfter);
+
+      topic.send("POST", "/topic/t/erasures", "{'keys':['u42'],'force':true}").invalid("keys");
+      topic.send("GET", "/events?topic=t&key=u42", null).invalid("key");
+      topic.send("GET", "/search?topic=t&key=u42", null).invalid("key");
+      topic.send("POST", "/queue/q/cancel", "{'key':'u42'}").invalid("key");
+
+      String exact = "{'keys_base64':['%s'],'force':true}".formatted(stored);
+      JsonNode erasure = topic.send("POST", "/topic/t/erasures", exact).ok(202);
+      assertThat(topic.awaitErasure(erasure.required("id").asString())).isOne();
     }
   }
 

@@ -74,7 +74,7 @@ record KeyedTopic(Api api, String name) {
 
   /** Reads a key that no event has, until the index covers at least this many offsets. */
   void awaitIndexed(long offsets) {
-    await().until(() -> skippedBy(() -> readAll("key=absent")) >= offsets);
+    await().until(() -> skippedBy(() -> readAll("key_base64=YWJzZW50")) >= offsets);
   }
 
   /** Returns the topic's index files in the data directory of a node. */

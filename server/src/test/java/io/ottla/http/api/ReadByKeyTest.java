@@ -208,7 +208,7 @@ class ReadByKeyTest {
 
     assertThat(topic.values("partition=all&filter=" + urlEncode("key == 'a'"))).containsExactly(50);
     assertThat(topic.values("key_base64=" + urlEncode(framed))).containsExactly(50);
-    assertThat(topic.values("key=a")).isEmpty();
+    api.get("/events?key=a&topic=" + name).invalid("key");
   }
 
   @Test

@@ -98,9 +98,10 @@ final class JobSelectors {
       return parsePositions(fields.objects("events", POSITION_FIELDS), queue);
     }
     if (fields.hasPlainTextKey()) {
-      for (QueuePartition partition : queue.partitions()) {
-        TextKeys.validate(queue.cluster().view(), partition.topic(), "key");
-      }
+      queue.partitions().stream()
+          .map(QueuePartition::topic)
+          .distinct()
+          .forEach(topic -> TextKeys.validate(queue.cluster(), topic, "key"));
     }
     JobState[] states =
         Stream.of(JobState.values()).filter(JobState::isTracked).toArray(JobState[]::new);

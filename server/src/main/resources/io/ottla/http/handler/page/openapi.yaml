@@ -1142,7 +1142,7 @@ paths:
               properties:
                 cluster: {type: string, description: 'Default: the cluster that has the topic'}
                 keys:
-                  description: Keys that are stored as UTF-8 text. A topic that encodes its keys with a schema rejects plain text.
+                  description: Keys that are stored as UTF-8 text. A topic whose keys have a schema rejects plain text.
                   type: [array, 'null']
                   maxItems: 10000
                   items: {type: string, minLength: 1}
@@ -1801,7 +1801,7 @@ paths:
           x-stability: experimental
           description: |
             Reads the events with this key from all partitions, without a consumer. It is compared with the stored bytes in UTF-8. The read
-            fails with a retriable error while a partition is unavailable. A topic that encodes its keys with a schema rejects plain text.
+            fails with a retriable error while a partition is unavailable. A topic whose keys have a schema rejects plain text.
           schema: {type: string, minLength: 1}
         - name: key_base64
           in: query
