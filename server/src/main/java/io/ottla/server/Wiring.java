@@ -89,7 +89,7 @@ final class Wiring {
       Configuration configuration, Consumer<String> onFatalError, BooleanSupplier isStopping)
       throws IOException {
     warnAboutMemory(configuration);
-    MemoryBudget memory = MemoryBudget.ofThisProcess();
+    MemoryBudget memory = memoryBudget();
     LOG.debug("memory budget: {}", memory);
     // Requests are forwarded, so budget descriptors for the clients of the three nodes of a cell.
     int nodes = configuration.find(Settings.PEER).isPresent() ? ClusterLayout.CELL_BROKERS : 1;
@@ -193,6 +193,14 @@ final class Wiring {
           allowed);
     }
     return allowed;
+  }
+
+  private static MemoryBudget memoryBudget() throws IOException {
+    try {
+      return MemoryBudget.ofThisProcess();
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
   }
 
   private static void warnAboutMemory(Configuration configuration) {

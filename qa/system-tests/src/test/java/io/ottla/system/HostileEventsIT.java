@@ -9,7 +9,9 @@ import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
+import io.ottla.system.matrix.RawKafkaClient;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LineStream;
 import io.ottla.testkit.ServerProcess;
@@ -30,12 +32,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -47,8 +55,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Gives every kind of reader events whose JSON is far larger than their stored form. The server has
- * the smallest {@code memory}, and must stay within it.
+ * Gives every kind of reader events and batches that are far larger than their stored form. The
+ * server has the smallest {@code memory}, and must stay within it.
  */
 @Tag("soak")
 @Execution(ExecutionMode.SAME_THREAD)
@@ -68,6 +76,12 @@ class HostileEventsIT {
   private static final int DECODABLE_ITEMS = 7_000;
   private static final int MAX_EVENT_BYTES = 3 << 20;
   private static final int CLIENTS_PER_READER = 12;
+  private static final List<String> CODECS = List.of("gzip", "snappy", "lz4", "zstd");
+
+  /** The uncompressed sizes of a batch that limits.md gives for the smallest and default memory. */
+  private static final int SMALL_SERVER_BATCH_BYTES = 10 << 20;
+
+  private static final int DEFAULT_BATCH_BYTES = 32 << 20;
 
   /** The length of the body or the reason, by the request's path and the event's offset. */
   private final Map<String, String> deliveries = new ConcurrentHashMap<>();
@@ -77,6 +91,7 @@ class HostileEventsIT {
   private ServerProcess server;
   private String adminToken;
   private String readToken;
+  private int kafkaPort;
   private Api api;
 
   /**
@@ -94,7 +109,9 @@ class HostileEventsIT {
     Path config = directory.resolve("ottla.yaml");
     Files.writeString(config, "filters:\n  all: " + FILTER + "\n");
     launch();
-    api.post("/cluster", Api.object().put("name", "main").put("num_brokers", 1)).expect(201);
+    kafkaPort = FreePorts.find(1).getFirst();
+    ObjectNode cluster = Api.object().put("name", "main").put("num_brokers", 1);
+    api.post("/cluster", cluster.put("kafka_port", kafkaPort)).expect(201);
     ObjectNode grant = Api.object().put("name", "end-user");
     grant.putArray("grants").add("read:*?all");
     readToken = api.post("/token", grant).expect(201).get("token").asString();
@@ -117,9 +134,13 @@ class HostileEventsIT {
   }
 
   private void launch() throws Exception {
-    server =
+    connect(
         new TestServer(directory)
-            .startWithSmallestMemory("--token-file", "tokens.json", "--config", "ottla.yaml");
+            .startWithSmallestMemory("--token-file", "tokens.json", "--config", "ottla.yaml"));
+  }
+
+  private void connect(ServerProcess started) {
+    server = started;
     server.killAtExit();
     api = new Api(urlWith(adminToken), HangTimeout.DURATION);
     TestServer.awaitReady(server, api);
@@ -131,9 +152,13 @@ class HostileEventsIT {
 
   private void restart() throws Exception {
     SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
+    kill();
+    launch();
+  }
+
+  private void kill() throws Exception {
     assertThat(server.kill()).as("exit code").isEqualTo(137);
     api.close();
-    launch();
   }
 
   @AfterEach
@@ -221,6 +246,159 @@ class HostileEventsIT {
                       .put("value_base64", value.asString().getBytes(UTF_8)));
         },
         event -> assertThat(event.path("header_list").size()).isEqualTo(10_000));
+  }
+
+  @Test
+  void largestInputsOfEveryKindPassThroughEveryReaderAtOnce() throws Exception {
+    List<Callable<?>> clients = new ArrayList<>();
+    createTopic("expanding");
+    byte[] framed = framed(DECODABLE_ITEMS);
+    publish("expanding", event -> event.put("key_base64", framed).put("value_base64", framed));
+    clients.addAll(readersOf("expanding").values());
+    createValidatingTopic("validating");
+    for (String codec : CODECS) {
+      createTopic(codec);
+      MemoryRecords batch = largestBatch(codec, SMALL_SERVER_BATCH_BYTES);
+      assertThat(produce(codec, batch)).containsExactly(Errors.NONE);
+      assertThat(produce(codec, largestBatch(codec, SMALL_SERVER_BATCH_BYTES + 100_000)))
+          .containsExactly(Errors.MESSAGE_TOO_LARGE);
+      clients.addAll(readersOfBatches(codec));
+      for (String topic : List.of(codec, codec, "validating")) {
+        clients.add(() -> await().until(() -> produce(topic, batch), Set.of(Errors.NONE)::equals));
+      }
+    }
+
+    runAtOnce(clients);
+
+    restart();
+    assertBatchesAreReadable();
+  }
+
+  @Test
+  void largestBatchesOfTheDefaultMemoryPassThroughEveryReaderOfTheSmallestAtOnce()
+      throws Exception {
+    kill();
+    var arguments = "--port 0 --kafka-port 0 --data-dir data --token-file tokens.json".split(" ");
+    var command = new TestServer(directory).command(arguments);
+    connect(
+        ServerProcess.start(command.withArguments("--config", "ottla.yaml"), HangTimeout.DURATION));
+    for (String codec : CODECS) {
+      createTopic(codec);
+      assertThat(produce(codec, largestBatch(codec, DEFAULT_BATCH_BYTES)))
+          .containsExactly(Errors.NONE);
+    }
+    kill();
+    launch();
+    List<Callable<?>> clients = new ArrayList<>();
+    for (String codec : CODECS) {
+      clients.addAll(readersOfBatches(codec));
+    }
+
+    runAtOnce(clients);
+
+    assertBatchesAreReadable();
+  }
+
+  /** Readers may be rejected during the load, but not after it. */
+  private void assertBatchesAreReadable() throws Exception {
+    for (String codec : CODECS) {
+      assertComplete(awaitEvent(() -> first(api.get("/events?key=small&topic=" + codec))));
+    }
+    for (Reader reader : readersOf(CODECS.getLast()).values()) {
+      assertComplete(awaitEvent(reader));
+    }
+  }
+
+  private static JsonNode awaitEvent(Reader reader) {
+    return await().until(reader, Optional::isPresent).orElseThrow();
+  }
+
+  /** A search returns the newest event, and all other readers the oldest. */
+  private static void assertComplete(JsonNode event) {
+    String key = event.path("key").asString();
+    assertThat(key.length() + event.path("value").asString().length() + 2)
+        .isEqualTo(Map.of("k", MAX_EVENT_BYTES, "small", 10_000, "last", 10).get(key));
+  }
+
+  private static void runAtOnce(List<Callable<?>> clients) throws Exception {
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (Future<?> result : clients.stream().map(threads::submit).toList()) {
+        result.get();
+      }
+    }
+  }
+
+  /**
+   * Adds a webhook, the key index, a search of all events, and an erasure, which rewrites the
+   * batches.
+   */
+  private List<Callable<?>> readersOfBatches(String topic) throws Exception {
+    List<Callable<?>> readers = new ArrayList<>(readersOf(topic).values());
+    readers.add(() -> awaitDelivery(createWebhook(topic, true)));
+    readers.add(() -> first(api.get("/events?key=small&topic=" + topic)));
+    readers.add(() -> first(api.get("/search?text=absent&topic=" + topic)));
+    readers.add(() -> erase(topic, "last"));
+    return readers;
+  }
+
+  private JsonNode erase(String topic, String key) throws IOException {
+    ObjectNode request = Api.object().put("force", true);
+    request.putArray("keys").add(key);
+    String path = "/topic/" + topic + "/erasures";
+    Api.Reply started =
+        await().until(() -> api.post(path, request), reply -> reply.status() != 503);
+    String id = started.expect(202).get("id").asString();
+    return await()
+        .until(
+            () -> api.get(path + "/" + id).expect(200),
+            erasure -> erasure.get("state").asString().equals("completed"));
+  }
+
+  /**
+   * Returns a batch within 64 KiB of the given decoded size. It has events of the largest size, and
+   * then small ones. All values are JSON strings.
+   */
+  private static MemoryRecords largestBatch(String codec, int sizeBytes) {
+    List<SimpleRecord> records = new ArrayList<>();
+    int remainingBytes = sizeBytes;
+    for (; remainingBytes > MAX_EVENT_BYTES; remainingBytes -= MAX_EVENT_BYTES) {
+      records.add(recordOf("k", MAX_EVENT_BYTES));
+    }
+    for (; remainingBytes > 64 * 1024; remainingBytes -= 10_064) {
+      records.add(recordOf("small", 10_000));
+    }
+    records.add(recordOf("last", 10));
+    return MemoryRecords.withRecords(
+        Compression.of(codec).build(), records.toArray(SimpleRecord[]::new));
+  }
+
+  private static SimpleRecord recordOf(String key, int sizeBytes) {
+    String value = '"' + "x".repeat(sizeBytes - key.length() - 2) + '"';
+    return new SimpleRecord(System.currentTimeMillis(), key.getBytes(UTF_8), value.getBytes(UTF_8));
+  }
+
+  private Set<Errors> produce(String topic, MemoryRecords batch) throws IOException {
+    var partition =
+        new ProduceRequestData.PartitionProduceData()
+            .setRecords(MemoryRecords.readableRecords(batch.buffer()));
+    var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
+    request
+        .topicData()
+        .add(
+            new ProduceRequestData.TopicProduceData()
+                .setName(topic)
+                .setPartitionData(List.of(partition)));
+    try (var kafka = RawKafkaClient.connect(kafkaPort, adminToken)) {
+      return kafka.errors(9, request);
+    }
+  }
+
+  private void createValidatingTopic(String name) throws Exception {
+    createTopic(name);
+    ObjectNode schema =
+        Api.object().put("schemaType", "JSON").put("schema", "{\"type\":\"string\"}");
+    api.post("/registry/main/subjects/" + name + "-value/versions", schema).expect(200);
+    api.patch("/topic/" + name, Api.object().put("schema_validation", "plain")).expect(200);
   }
 
   private void assertDelivered(String topic, Consumer<ObjectNode> fill, Consumer<JsonNode> check)

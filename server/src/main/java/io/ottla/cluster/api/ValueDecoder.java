@@ -1,10 +1,11 @@
 package io.ottla.cluster.api;
 
 import io.ottla.content.filter.FilterThrottle;
-import io.ottla.content.schema.ConversionMemory;
+import io.ottla.content.schema.ConversionLimits;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
+import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.schema.RegisteredSchema;
@@ -30,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  *       node's metadata is. An unknown id therefore waits for a read barrier. An instance waits
  *       only once, so records that were committed after its first use need {@link #resetBarrier}.
  *   <li>Nothing waits while it holds JSON that no reservation covers. Small results are produced
- *       after the last wait. All others exist only under a {@link ConversionMemory}, which ends
- *       when the reader's function returns. A reader that keeps one must have reserved memory of
- *       its own by then.
+ *       after the last wait. All others exist only under a {@link DecodingMemory}, which ends when
+ *       the reader's function returns. A reader that keeps one must have reserved memory of its own
+ *       by then.
  * </ol>
  */
 public final class ValueDecoder {
@@ -144,17 +145,17 @@ public final class ValueDecoder {
   }
 
   /**
-   * Returns whether the running reader function holds a {@link ConversionMemory}. Other owners may
-   * be waiting for it, so a function with many filters must then limit its time.
+   * Returns whether the running reader function holds a {@link DecodingMemory}. Other owners may be
+   * waiting for it, so a function with many filters must then limit its time.
    */
   public boolean holdsMemory() {
     return holdsMemory;
   }
 
   private static long parsingBytes(@Nullable ByteBuffer text) {
-    return text == null || text.remaining() <= ConversionMemory.SMALL_RESULT_BYTES
+    return text == null || text.remaining() <= ConversionLimits.SMALL_RESULT_BYTES
         ? 0
-        : ConversionMemory.neededFor(text.remaining());
+        : ConversionLimits.neededFor(text.remaining());
   }
 
   /**
@@ -176,7 +177,7 @@ public final class ValueDecoder {
         workingBytes = Math.max(workingBytes, pending.getLast().memoryBytes());
       }
     }
-    try (var memory = ConversionMemory.tryReserve(maxBytes + workingBytes)) {
+    try (var memory = DecodingMemory.tryReserve(maxBytes + workingBytes)) {
       return memory == null
           ? Optional.empty()
           : Optional.of(reader.apply(convertAll(pending, maxBytes)));
@@ -213,7 +214,7 @@ public final class ValueDecoder {
   private record Part(
       String name, ByteBuffer payload, SchemaRegistry registry, RegisteredSchema schema) {
     int maxJsonBytes() {
-      return ConversionMemory.maxResultBytes(payload.remaining());
+      return ConversionLimits.maxResultBytes(payload.remaining());
     }
   }
 
@@ -229,8 +230,8 @@ public final class ValueDecoder {
     }
 
     long memoryBytes() {
-      return (key == null ? 0 : ConversionMemory.neededFor(key.maxJsonBytes()))
-          + (value == null ? 0 : ConversionMemory.neededFor(value.maxJsonBytes()));
+      return (key == null ? 0 : ConversionLimits.neededFor(key.maxJsonBytes()))
+          + (value == null ? 0 : ConversionLimits.neededFor(value.maxJsonBytes()));
     }
   }
 
@@ -294,12 +295,8 @@ public final class ValueDecoder {
   }
 
   /** Returns with a permit of the throttle, since the caller is about to do a lot of work. */
-  private ConversionMemory reserve(long bytes) {
-    ConversionMemory memory = ConversionMemory.tryReserve(bytes);
-    if (memory == null) {
-      throttle.release();
-      memory = ConversionMemory.reserve(bytes);
-    }
+  private DecodingMemory reserve(long bytes) {
+    DecodingMemory memory = DecodingMemory.reserve(bytes);
     throttle.beforeEvaluating(bytes);
     return memory;
   }

@@ -1,5 +1,6 @@
 package io.ottla.content.filter;
 
+import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,7 @@ public final class FilterThrottle {
     }
     if (permit == null && evaluatedBytes > UNTHROTTLED_BYTES) {
       permit = PERMITS.acquire();
+      DecodingMemory.releaseBeforeWaiting(this::release);
       sliceStartNanos = System.nanoTime();
     }
   }
@@ -74,6 +76,7 @@ public final class FilterThrottle {
     if (permit != null) {
       permit.close();
       permit = null;
+      DecodingMemory.releaseBeforeWaiting(null);
     }
   }
 

@@ -142,7 +142,7 @@ abstract sealed class AbstractSchema implements ParsedSchema
   @Override
   public final Optional<byte[]> toSmallJson(ByteBuffer payload) throws SchemaViolationException {
     try {
-      var budget = Budget.forValue(payload.remaining(), ConversionMemory.SMALL_RESULT_BYTES);
+      var budget = Budget.forValue(payload.remaining(), ConversionLimits.SMALL_RESULT_BYTES);
       return Optional.of(decode(copy(payload), budget));
     } catch (BoundedOutput.FullException e) {
       return Optional.empty();

@@ -35,7 +35,7 @@ final class Budget {
   }
 
   static Budget forValue(int sizeBytes) {
-    return forValue(sizeBytes, ConversionMemory.maxResultBytes(sizeBytes));
+    return forValue(sizeBytes, ConversionLimits.maxResultBytes(sizeBytes));
   }
 
   static Budget forValue(int sizeBytes, int maxResultBytes) {

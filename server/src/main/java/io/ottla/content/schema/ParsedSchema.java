@@ -13,7 +13,7 @@ import java.util.Optional;
  * once.
  */
 public interface ParsedSchema {
-  /** The maximum size of any converted value; see {@link ConversionMemory#maxResultBytes}. */
+  /** The maximum size of any converted value; see {@link ConversionLimits#maxResultBytes}. */
   int MAX_JSON_BYTES = 8 << 20;
 
   /**
@@ -100,7 +100,7 @@ public interface ParsedSchema {
 
   /**
    * Like {@link #toJson}, but returns empty as soon as the result exceeds {@link
-   * ConversionMemory#SMALL_RESULT_BYTES}, which the payload itself must not.
+   * ConversionLimits#SMALL_RESULT_BYTES}, which the payload itself must not.
    */
   Optional<byte[]> toSmallJson(ByteBuffer payload) throws SchemaViolationException;
 

@@ -5,8 +5,8 @@ package io.ottla.platform.memory;
  * of data, across all clusters in the process. Immutable.
  *
  * <p>A budget from {@link #ofHeap} always leaves headroom: even if all limits are reached at once,
- * at most {@link #MAX_HEAP_PERCENT} percent of the heap is used. The rest is for the server's own
- * classes, its {@linkplain CacheBudget caches} and short-lived objects. {@code
+ * at most {@link #MAX_HEAP_PERCENT} percent of the heap is used. The rest is for {@link
+ * DecodingMemory}, parsed schemas, {@linkplain CacheBudget caches} and short-lived objects. {@code
  * docs/internals/bounds.md} describes the error for each limit.
  *
  * <p>Most processes host a single cluster, so the unused part of the broker budget is made
@@ -25,6 +25,7 @@ package io.ottla.platform.memory;
  * @param partitionReplicas maximum total number of partition replicas
  * @param maxBrokers maximum total number of brokers. Each broker is the leader of one Raft group,
  *     whose latest entries are cached in memory
+ * @param brokerBytes memory for those entries of one broker
  */
 public record MemoryBudget(
     int connections,
@@ -35,7 +36,8 @@ public record MemoryBudget(
     int consumers,
     int queuePartitionReplicas,
     int partitionReplicas,
-    int maxBrokers) {
+    int maxBrokers,
+    int brokerBytes) {
   /** Percentage of the heap that all limits may add up to. */
   static final int MAX_HEAP_PERCENT = 85;
 
@@ -80,7 +82,22 @@ public record MemoryBudget(
    * share these entries. The previous file is cached only briefly, which leaves room for the
    * metadata group.
    */
-  private static final int BROKER_BYTES = 16 * 1024 * 1024;
+  private static final int MAX_BROKER_BYTES = 16 << 20;
+
+  /** Journal files shrink with the heap, but each of the two may hold the largest entry. */
+  private static final int MIN_BROKER_BYTES = 8 << 20;
+
+  /** The smallest outbox of a data group, and as much for its other state. */
+  private static final long MIN_STATE_BYTES_PER_BROKER = 2 * 4352 * 1024;
+
+  /** What the largest schema needs once it is parsed. */
+  private static final long MIN_PARSED_SCHEMA_BYTES = 16L << 20;
+
+  /** What the largest batch needs while it is decompressed. */
+  private static final long LARGEST_DECODING_BYTES = 40L << 20;
+
+  /** Below this, the minimum shares leave too little for clients. */
+  private static final long MIN_HEAP_BYTES = 90L << 20;
 
   /** Lower bound on the broker limit, so that a cluster of the default size always fits. */
   private static final int MIN_BROKERS = 3;
@@ -106,34 +123,50 @@ public record MemoryBudget(
   }
 
   /**
-   * Returns the budget for the given heap size. Brokers get 30% of the heap, but at least enough
-   * for three brokers. The other limits divide the remainder of {@link #MAX_HEAP_PERCENT}.
+   * Returns the budget for the given heap size. There are as many brokers as 30% of a large heap
+   * would hold, but at least three. The other limits divide the remainder of {@link
+   * #MAX_HEAP_PERCENT}. A share that has a minimum takes it from that remainder.
    *
-   * @throws IllegalArgumentException if the heap is too small for the minimum budget
+   * @throws IllegalArgumentException if the heap is too small for the minimum shares
    */
   public static MemoryBudget ofHeap(long heapBytes) {
-    long usableBytes = heapBytes / 100 * MAX_HEAP_PERCENT;
-    int maxBrokers = Math.clamp(heapBytes / 10 * 3 / BROKER_BYTES, MIN_BROKERS, Integer.MAX_VALUE);
+    if (heapBytes < MIN_HEAP_BYTES) {
+      throw new IllegalArgumentException(
+          "a heap of %d MiB cannot hold the server's memory pools: use the memory setting instead of -Xmx"
+              .formatted(heapBytes >> 20));
+    }
+    long usableBytes =
+        heapBytes / 100 * MAX_HEAP_PERCENT
+            - Math.max(0, decodingBytes(heapBytes) - heapBytes / 10)
+            - Math.max(0, MIN_PARSED_SCHEMA_BYTES - heapBytes / 30);
+    int maxBrokers =
+        Math.clamp(heapBytes / 10 * 3 / MAX_BROKER_BYTES, MIN_BROKERS, Integer.MAX_VALUE);
+    int brokerBytes = Math.clamp(heapBytes / 30, MIN_BROKER_BYTES, MAX_BROKER_BYTES);
     long extraQueueBytes =
         Math.clamp((heapBytes - EXTRA_QUEUE_HEAP_BYTES) / 3, 0, MAX_EXTRA_QUEUE_BYTES);
-    long percentBytes = (usableBytes - extraQueueBytes - (long) maxBrokers * BROKER_BYTES) / 100;
-    MemoryBudget budget =
-        new MemoryBudget(
-            Math.min(maxItems(22 * percentBytes, CONNECTION_BYTES), MAX_CONNECTIONS),
-            17 * percentBytes,
-            12 * percentBytes,
-            30 * percentBytes,
-            maxItems(3 * percentBytes, PRODUCER_BYTES),
-            maxItems(3 * percentBytes, CONSUMER_BYTES),
-            maxItems(4 * percentBytes + extraQueueBytes, QUEUE_PARTITION_REPLICA_BYTES),
-            maxItems(9 * percentBytes, PARTITION_REPLICA_BYTES),
-            maxBrokers);
-    if (budget.totalBytes() > usableBytes) {
-      throw new IllegalArgumentException(
-          "memory budget of %d bytes is too large for a heap of %d bytes"
-              .formatted(budget.totalBytes(), heapBytes));
-    }
-    return budget;
+    long remainingBytes = usableBytes - extraQueueBytes - (long) maxBrokers * brokerBytes;
+    long stateBytes = Math.max(remainingBytes / 100 * 30, MIN_BROKERS * MIN_STATE_BYTES_PER_BROKER);
+    long percentBytes = Math.min(remainingBytes / 100, (remainingBytes - stateBytes) / 70);
+    return new MemoryBudget(
+        Math.min(maxItems(22 * percentBytes, CONNECTION_BYTES), MAX_CONNECTIONS),
+        17 * percentBytes,
+        12 * percentBytes,
+        stateBytes,
+        maxItems(3 * percentBytes, PRODUCER_BYTES),
+        maxItems(3 * percentBytes, CONSUMER_BYTES),
+        maxItems(4 * percentBytes + extraQueueBytes, QUEUE_PARTITION_REPLICA_BYTES),
+        maxItems(9 * percentBytes, PARTITION_REPLICA_BYTES),
+        maxBrokers,
+        brokerBytes);
+  }
+
+  /**
+   * Returns the size of the pool of {@link DecodingMemory}: a tenth of the heap, or up to a seventh
+   * if the largest batch needs that.
+   */
+  public static int decodingBytes(long heapBytes) {
+    long bytes = Math.clamp(LARGEST_DECODING_BYTES, heapBytes / 10, heapBytes / 7);
+    return (int) Math.min(bytes, Integer.MAX_VALUE);
   }
 
   private static int maxItems(long quotaBytes, int itemBytes) {
@@ -150,7 +183,7 @@ public record MemoryBudget(
         + (long) consumers * CONSUMER_BYTES
         + (long) queuePartitionReplicas * QUEUE_PARTITION_REPLICA_BYTES
         + (long) partitionReplicas * PARTITION_REPLICA_BYTES
-        + (long) maxBrokers * BROKER_BYTES;
+        + (long) maxBrokers * brokerBytes;
   }
 
   /**
@@ -158,7 +191,7 @@ public record MemoryBudget(
    * This is the base budget plus the budget of every broker that could still be created.
    */
   public long stateBytesFor(int currentBrokers) {
-    return stateBytes + Math.max(0L, maxBrokers - currentBrokers) * BROKER_BYTES;
+    return stateBytes + Math.max(0L, maxBrokers - currentBrokers) * brokerBytes;
   }
 
   /**
@@ -203,9 +236,9 @@ public record MemoryBudget(
 
   /**
    * Returns the memory for the cache of parsed schemas. It is part of the headroom, and twice
-   * {@link #schemaBytes}, but at least the 16 MiB that the largest schema needs.
+   * {@link #schemaBytes}, but at least what the largest schema needs.
    */
   public long parsedSchemaBytes() {
-    return Math.max(2 * schemaBytes(), 16L << 20);
+    return Math.max(2 * schemaBytes(), MIN_PARSED_SCHEMA_BYTES);
   }
 }

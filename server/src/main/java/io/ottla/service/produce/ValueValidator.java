@@ -4,11 +4,12 @@ import com.google.common.base.Suppliers;
 import io.ottla.cluster.api.TopicResolver.TopicRef;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.serving.append.Event;
-import io.ottla.content.schema.ConversionMemory;
+import io.ottla.content.schema.ConversionLimits;
 import io.ottla.content.schema.ParsedSchema;
 import io.ottla.content.schema.QuickValidation;
 import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
+import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
@@ -22,10 +23,10 @@ import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.schema.RegisteredSchema;
 import io.ottla.state.schema.SchemaRegistry;
+import io.ottla.storage.record.BatchPart;
 import io.ottla.storage.record.BatchPatch;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.CorruptBatchException;
-import io.ottla.storage.record.DecodedSize;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordScanner;
@@ -53,19 +54,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class ValueValidator {
   /**
-   * Bounds the memory of decompressed batches, and of sorting large ones. These permits are
-   * separate from the buffers of {@code BatchValidator}, so that a costly schema does not delay
-   * topics without validation.
+   * Bounds the validations that hold a part of a batch while they wait for a processor or a schema:
+   * up to four with the default heap.
    */
   private static final FairPermits MEMORY_PERMITS =
       new FairPermits(
           Math.clamp(
-              Runtime.getRuntime().maxMemory() / 16 / DecodedSize.MAX_BYTES,
+              Runtime.getRuntime().maxMemory() / (120 << 20),
               1,
               Runtime.getRuntime().availableProcessors()));
-
-  /** The most records that are sorted by schema at once. Each needs 28 bytes. */
-  private static final int MAX_SORTED_RECORDS = 256 * 1024;
 
   private static final int MAX_RECORDS_WITHOUT_PERMIT = 4096;
 
@@ -336,14 +333,15 @@ final class ValueValidator {
     boolean needsPermit =
         batch.compression() != Compression.NONE || batch.recordCount() > MAX_RECORDS_WITHOUT_PERMIT;
     try (var _ = needsPermit ? MEMORY_PERMITS.acquire() : null) {
-      RecordScanner records = batch.scanner();
       var incomplete = new BitSet();
-      for (int first = 0; first < batch.recordCount(); first += MAX_SORTED_RECORDS) {
-        int count = Math.min(MAX_SORTED_RECORDS, batch.recordCount() - first);
-        Failure failure = checkRecords(records, first, count, incomplete).orElse(null);
+      for (int first = 0; first < batch.recordCount(); ) {
+        BatchPart part = batch.partAt(batch.baseOffset() + first);
+        int count = (int) (part.nextOffset() - part.baseOffset());
+        Failure failure = checkRecords(part.scanner(), first, count, incomplete).orElse(null);
         if (failure != null) {
           throw failure.error().atIndex(first + failure.index()).exception();
         }
+        first += count;
       }
       if (incomplete.isEmpty()) {
         return Optional.empty();
@@ -368,14 +366,15 @@ final class ValueValidator {
   }
 
   /**
-   * Checks the scanner's next records, and marks those that lack message indexes as incomplete.
+   * Checks the records of one part, and marks those that lack message indexes as incomplete.
    *
-   * @param first the index of the next record in its batch; a failure's index is relative to it
+   * @param first the index of the part's first record in its batch; a failure's index is relative
+   *     to it
    */
   private Optional<Failure> checkRecords(
       RecordScanner records, int first, int count, BitSet incomplete) throws CorruptBatchException {
     budget.beginSortedPart();
-    byte[][] arrays = new byte[count][];
+    byte[] array = records.array();
     int[] starts = new int[count];
     int[] lengths = new int[count];
     var tombstones = new BitSet();
@@ -383,7 +382,6 @@ final class ValueValidator {
     int[] keyStarts = new int[validatesKeys ? count : 0];
     int[] keyLengths = new int[keyStarts.length];
     for (int i = 0; i < count && records.next(); i++) {
-      arrays[i] = records.array();
       starts[i] = records.valueStart();
       lengths[i] = records.valueEnd() - records.valueStart();
       tombstones.set(i, !records.hasValue());
@@ -398,8 +396,8 @@ final class ValueValidator {
             i ->
                 keyLengths[i] < 0
                     ? Optional.empty()
-                    : Optional.of(ByteBuffer.wrap(arrays[i], keyStarts[i], keyLengths[i]).slice()));
-    IntFunction<ByteBuffer> values = i -> ByteBuffer.wrap(arrays[i], starts[i], lengths[i]).slice();
+                    : Optional.of(ByteBuffer.wrap(array, keyStarts[i], keyLengths[i]).slice()));
+    IntFunction<ByteBuffer> values = i -> ByteBuffer.wrap(array, starts[i], lengths[i]).slice();
     return SchemaOrder.firstFailure(
             keyFailure.map(Failure::index).orElse(count),
             i -> WireFormat.schemaId(values.apply(i)).orElse(Event.NO_SCHEMA),
@@ -526,11 +524,11 @@ final class ValueValidator {
 
   /** A large value needs memory for its tree and for its result. */
   private <T> T convert(Selected version, ByteBuffer value, Conversion<T> conversion) {
-    if (value.remaining() <= ConversionMemory.SMALL_RESULT_BYTES) {
+    if (value.remaining() <= ConversionLimits.SMALL_RESULT_BYTES) {
       return convertQuicklyIfPossible(version, value, conversion);
     }
-    int resultBytes = ConversionMemory.maxResultBytes(value.remaining());
-    try (var _ = ConversionMemory.reserve(ConversionMemory.neededFor(resultBytes))) {
+    int resultBytes = ConversionLimits.maxResultBytes(value.remaining());
+    try (var _ = DecodingMemory.reserve(ConversionLimits.neededFor(resultBytes))) {
       return convertQuicklyIfPossible(version, value, conversion);
     }
   }

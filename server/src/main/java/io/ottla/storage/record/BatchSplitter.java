@@ -3,13 +3,13 @@ package io.ottla.storage.record;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Scheduler;
+import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.storage.record.BatchPart.Content;
+import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,23 +24,16 @@ import org.slf4j.LoggerFactory;
  *   <li>A batch is checked as a whole before any part of it is returned. The result depends only on
  *       its bytes, so all replicas agree on whether it is corrupt. Only {@link #prefixOf} leaves
  *       that to its caller.
- *   <li>A thread decompresses more than {@link BatchPart#MAX_HEAP_BYTES} only while it holds a
- *       slot, which is a reservation of twice {@link DecodedSize#MAX_BYTES}. It only computes until
- *       it releases the slot, so any thread may wait for one, including an apply thread.
- *   <li>Copies of a batch use the same slot, and share the result through a cache. The garbage
- *       collector may clear that cache.
+ *   <li>A thread decompresses more than {@link BatchPart#MAX_HEAP_BYTES} only while it holds {@link
+ *       DecodingMemory}. That covers the uncompressed records and one part.
+ *   <li>Copies of a batch share their parts through a cache. The garbage collector may clear any
+ *       part, even while the next ones are being added.
  * </ul>
  */
 final class BatchSplitter {
   private static final Logger LOG = LoggerFactory.getLogger(BatchSplitter.class);
 
   private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
-
-  /** The slots reserve an eighth of the heap, but there is at least one. */
-  private static final List<ReentrantLock> SLOTS =
-      Stream.generate(() -> new ReentrantLock(true))
-          .limit(Math.clamp(HEAP_BYTES / 8 / (2L * DecodedSize.MAX_BYTES), 1, 16))
-          .toList();
 
   /** An uncompressed batch of this size has one part, so it is not looked up in the cache. */
   private static final int MAX_SMALL_BATCH_BYTES = 64 * 1024;
@@ -64,12 +57,14 @@ final class BatchSplitter {
    * @param source identifies the batch, since a client can choose any checksum
    * @param corruption why the batch has no parts, or null
    */
-  private record Entry(ByteBuffer source, List<Content> parts, @Nullable String corruption) {
+  private record Entry(ByteBuffer source, List<CachedPart> parts, @Nullable String corruption) {
     int sizeBytes() {
-      int partsBytes = parts.stream().mapToInt(part -> part.bytes().remaining()).sum();
+      int partsBytes = parts.stream().mapToInt(CachedPart::sizeBytes).sum();
       return ENTRY_OVERHEAD_BYTES + source.remaining() + partsBytes;
     }
   }
+
+  private record CachedPart(long endDelta, int sizeBytes, SoftReference<Content> content) {}
 
   private BatchSplitter() {}
 
@@ -78,32 +73,32 @@ final class BatchSplitter {
     CACHE.invalidateAll();
   }
 
-  /** Returns the parts of a batch, and blocks if that needs a slot that is in use. */
-  static List<Content> split(RecordBatch batch) throws CorruptBatchException {
-    List<Content> parts = splitWithoutSlot(batch);
-    if (parts != null) {
-      return parts;
+  /** Returns the part that is nearest to an offset, and blocks if that needs memory in use. */
+  static Content partAt(RecordBatch batch, long offset) throws CorruptBatchException {
+    Content part = findWithoutReserving(batch, offset);
+    if (part != null) {
+      return part;
     }
-    slotOf(batch).lock();
-    return splitAndReleaseSlot(batch);
+    try (var _ = DecodingMemory.reserveNext(Decompressor.RESERVATION_BYTES)) {
+      return splitLarge(batch, offset);
+    }
   }
 
-  /** Returns the parts of a batch without blocking. */
-  static List<Content> trySplit(RecordBatch batch)
+  /** Like {@link #partAt}, but throws if the memory is in use. */
+  static Content tryPartAt(RecordBatch batch, long offset)
       throws CorruptBatchException, DecompressionBusyException {
-    List<Content> parts = splitWithoutSlot(batch);
-    if (parts != null) {
-      return parts;
+    Content part = findWithoutReserving(batch, offset);
+    if (part != null) {
+      return part;
     }
-    if (!slotOf(batch).tryLock()) {
-      throw new DecompressionBusyException(slotOf(batch));
+    try (var _ = DecompressionBusyException.reserveOrThrow(Decompressor.RESERVATION_BYTES)) {
+      return splitLarge(batch, offset);
     }
-    return splitAndReleaseSlot(batch);
   }
 
   /**
    * Returns the records below an offset within the batch as one part, and decompresses little more
-   * than those. Never blocks.
+   * than those.
    *
    * @return null if the batch must be split as a whole instead
    */
@@ -113,7 +108,7 @@ final class BatchSplitter {
       return null;
     }
     var finder = new PrefixFinder(endOffset - batch.baseOffset());
-    try {
+    try (var _ = Decompressor.acquireSmallPermit()) {
       var buffer = new GrowableBuffer(0, BatchPart.MAX_HEAP_BYTES);
       GzipCodec.INSTANCE.decompressUntil(batch.payload(), buffer, finder::find);
       Content prefix = finder.prefix();
@@ -123,51 +118,56 @@ final class BatchSplitter {
     }
   }
 
-  static ReentrantLock slotOf(RecordBatch batch) {
-    return SLOTS.get(Math.floorMod(batch.storedChecksum(), SLOTS.size()));
-  }
-
-  /** Returns null if the batch is not in the cache, and is too large to decompress. */
-  private static @Nullable List<Content> splitWithoutSlot(RecordBatch batch)
+  /** Returns null if the part is not in the cache, and the batch is too large to decompress. */
+  private static @Nullable Content findWithoutReserving(RecordBatch batch, long offset)
       throws CorruptBatchException {
     boolean isSmall =
         batch.compression() == Compression.NONE && batch.sizeBytes() <= MAX_SMALL_BATCH_BYTES;
-    List<Content> cached = isSmall ? null : findCached(batch);
+    Content cached = isSmall ? null : findCached(batch, offset);
     if (cached != null) {
       return cached;
     }
-    ByteBuffer uncompressed;
-    try {
-      uncompressed = batch.decompress(BatchPart.MAX_HEAP_BYTES);
+    ByteBuffer records;
+    try (var _ =
+        batch.compression() == Compression.NONE ? null : Decompressor.acquireSmallPermit()) {
+      records = Codec.of(batch.compression()).decompress(batch.payload(), BatchPart.MAX_HEAP_BYTES);
     } catch (CorruptBatchException.TooLarge e) {
       return null;
     } catch (CorruptBatchException e) {
       throw recordCorruption(batch, e);
     }
     try {
-      List<Content> parts = findParts(batch, uncompressed);
-      return parts.size() == 1 ? parts : cacheCopies(batch, parts);
+      List<Content> parts = findParts(batch, records.hasArray() ? records : copy(records));
+      return parts.size() == 1 ? parts.getFirst() : cacheCopies(batch, parts, offset);
     } catch (CorruptBatchException e) {
       throw recordCorruption(batch, e);
     }
   }
 
-  private static List<Content> splitAndReleaseSlot(RecordBatch batch) throws CorruptBatchException {
+  private static Content splitLarge(RecordBatch batch, long offset) throws CorruptBatchException {
+    Content cached = findCached(batch, offset);
     try {
-      List<Content> cached = findCached(batch);
-      return cached == null ? splitLarge(batch) : cached;
-    } finally {
-      slotOf(batch).unlock();
+      return cached != null
+          ? cached
+          : cacheCopies(batch, findParts(batch, decompressLarge(batch)), offset);
+    } catch (CorruptBatchException e) {
+      throw recordCorruption(batch, e);
     }
   }
 
-  private static List<Content> splitLarge(RecordBatch batch) throws CorruptBatchException {
+  /**
+   * A batch that was stored with a larger heap may exceed the reservation. That is then the whole
+   * pool, so there is one such batch at a time.
+   */
+  private static ByteBuffer decompressLarge(RecordBatch batch) throws CorruptBatchException {
+    int limitBytes = DecodedSize.MAX_NEW_RECORDS_BYTES;
     try {
-      var buffer = new GrowableBuffer(2 * BatchPart.MAX_HEAP_BYTES, DecodedSize.MAX_BYTES);
-      Codec.of(batch.compression()).decompress(batch.payload(), buffer);
-      return cacheCopies(batch, findParts(batch, buffer.view()));
-    } catch (CorruptBatchException e) {
-      throw recordCorruption(batch, e);
+      return Decompressor.large(batch.compression(), batch.payload(), limitBytes);
+    } catch (CorruptBatchException.TooLarge e) {
+      if (limitBytes == DecodedSize.MAX_BYTES) {
+        throw e;
+      }
+      return Decompressor.large(batch.compression(), batch.payload(), DecodedSize.MAX_BYTES);
     }
   }
 
@@ -217,7 +217,7 @@ final class BatchSplitter {
     return parts;
   }
 
-  private static @Nullable List<Content> findCached(RecordBatch batch)
+  private static @Nullable Content findCached(RecordBatch batch, long offset)
       throws CorruptBatchException {
     Entry entry = CACHE.getIfPresent(batch.storedChecksum());
     if (entry == null || !entry.source().equals(batch.checksummedBytes())) {
@@ -226,18 +226,32 @@ final class BatchSplitter {
     if (entry.corruption() != null) {
       throw new CorruptBatchException(entry.corruption());
     }
-    return entry.parts();
+    for (CachedPart part : entry.parts()) {
+      if (offset < batch.baseOffset() + part.endDelta()) {
+        return part.content().get();
+      }
+    }
+    return entry.parts().getLast().content().get();
   }
 
-  /** Gives each part its own array, so that a reader of one does not retain the others. */
-  private static List<Content> cacheCopies(RecordBatch batch, List<Content> views) {
-    List<Content> parts = new ArrayList<>(views.size());
+  /**
+   * Gives each part its own array, so that a reader of one does not retain the others. Returns the
+   * one that is nearest to the offset.
+   */
+  private static Content cacheCopies(RecordBatch batch, List<Content> views, long offset) {
+    List<CachedPart> parts = new ArrayList<>(views.size());
+    Content nearest = views.getFirst();
     for (Content view : views) {
+      var part =
+          new Content(view.firstDelta(), view.endDelta(), view.recordCount(), copy(view.bytes()));
       parts.add(
-          new Content(view.firstDelta(), view.endDelta(), view.recordCount(), copy(view.bytes())));
+          new CachedPart(part.endDelta(), part.bytes().remaining(), new SoftReference<>(part)));
+      if (parts.size() == 1 || offset >= batch.baseOffset() + part.firstDelta()) {
+        nearest = part;
+      }
     }
     CACHE.put(batch.storedChecksum(), new Entry(copy(batch.checksummedBytes()), parts, null));
-    return parts;
+    return nearest;
   }
 
   /** Logs the corruption, and caches it so that other readers neither decompress nor log again. */

@@ -1,6 +1,6 @@
 package io.ottla.storage.record;
 
-import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.storage.record.BatchValidationResult.Invalid;
 import io.ottla.storage.record.BatchValidationResult.Reason;
 import io.ottla.storage.record.BatchValidationResult.Valid;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Validates a client's record batch in a single pass, without allocating per record. A valid batch
  * can be decoded by both the server and Kafka clients.
  *
- * <p>Thread-safe. Only a few batches are decompressed concurrently; further callers block.
+ * <p>Thread-safe. Blocks while other batches use the memory for decompressing.
  */
 public final class BatchValidator {
   /**
@@ -29,6 +29,12 @@ public final class BatchValidator {
           | BatchFormat.CONTROL_FLAG;
 
   private static final Compression[] COMPRESSIONS = Compression.values();
+
+  /** Buffers for reuse. There is at most one for each small permit of {@link Decompressor}. */
+  private static final ConcurrentLinkedDeque<GrowableBuffer> IDLE_BUFFERS =
+      new ConcurrentLinkedDeque<>();
+
+  private static final int MAX_IDLE_BUFFER_BYTES = 1 << 20;
 
   private final ByteBuffer bytes;
   private final Rules rules;
@@ -80,22 +86,38 @@ public final class BatchValidator {
     if (compression == Compression.NONE) {
       return validateRecords(payload);
     }
-    try (var _ = ScratchBufferPool.PERMITS.acquire()) {
-      return decompressAndValidate(compression, payload);
-    }
-  }
-
-  private BatchValidationResult decompressAndValidate(Compression compression, ByteBuffer payload) {
-    GrowableBuffer scratch = ScratchBufferPool.acquire();
     try {
-      Codec.of(compression).decompress(payload, scratch);
-      return validateRecords(scratch.view());
+      BatchValidationResult result = validateIfSmall(compression, payload);
+      return result != null ? result : validateLarge(compression, payload);
     } catch (CorruptBatchException.TooLarge e) {
       return invalid(Reason.TOO_LARGE, e.getMessage());
     } catch (CorruptBatchException e) {
       return invalid(Reason.MALFORMED, e.getMessage());
-    } finally {
-      ScratchBufferPool.release(scratch);
+    }
+  }
+
+  private @Nullable BatchValidationResult validateIfSmall(
+      Compression compression, ByteBuffer payload) throws CorruptBatchException {
+    try (var _ = Decompressor.acquireSmallPermit()) {
+      GrowableBuffer idle = IDLE_BUFFERS.pollFirst();
+      GrowableBuffer buffer = idle != null ? idle : new GrowableBuffer(0, BatchPart.MAX_HEAP_BYTES);
+      Codec.of(compression).decompress(payload, buffer);
+      BatchValidationResult result = validateRecords(buffer.view());
+      if (buffer.array().length <= MAX_IDLE_BUFFER_BYTES) {
+        buffer.setLength(0);
+        IDLE_BUFFERS.addFirst(buffer);
+      }
+      return result;
+    } catch (CorruptBatchException.TooLarge e) {
+      return null;
+    }
+  }
+
+  private BatchValidationResult validateLarge(Compression compression, ByteBuffer payload)
+      throws CorruptBatchException {
+    try (var _ = DecodingMemory.reserve(Decompressor.RESERVATION_BYTES)) {
+      return validateRecords(
+          Decompressor.large(compression, payload, DecodedSize.MAX_NEW_RECORDS_BYTES));
     }
   }
 
@@ -198,44 +220,5 @@ public final class BatchValidator {
 
   private static Invalid invalid(Reason reason, String message) {
     return new Invalid(reason, List.of(), message);
-  }
-
-  /**
-   * A pool of temporary decompression buffers. Each may grow to {@link DecodedSize#MAX_BYTES}, so
-   * there are at most four, and fewer with a small heap or few processors. Thread-safe.
-   */
-  private static final class ScratchBufferPool {
-    /** The pool's memory budget is the maximum heap size divided by this value. */
-    private static final long HEAP_DIVISOR = 6;
-
-    private static final int MAX_BUFFERS =
-        Math.clamp(
-            Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / DecodedSize.MAX_BYTES,
-            1,
-            Math.min(4, Runtime.getRuntime().availableProcessors()));
-
-    private static final int INITIAL_BYTES = 64 * 1024;
-
-    /** Larger buffers are discarded on release. */
-    private static final int MAX_POOLED_BYTES = 4 << 20;
-
-    static final FairPermits PERMITS = new FairPermits(MAX_BUFFERS);
-    private static final ConcurrentLinkedDeque<GrowableBuffer> IDLE = new ConcurrentLinkedDeque<>();
-
-    private ScratchBufferPool() {}
-
-    /** Returns an empty buffer. The caller must hold a permit, for one batch only. */
-    static GrowableBuffer acquire() {
-      GrowableBuffer pooled = IDLE.pollFirst();
-      return pooled == null ? new GrowableBuffer(INITIAL_BYTES, DecodedSize.MAX_BYTES) : pooled;
-    }
-
-    /** Returns a buffer to the pool. The caller must not access its content afterwards. */
-    static void release(GrowableBuffer scratch) {
-      if (scratch.array().length <= MAX_POOLED_BYTES) {
-        scratch.setLength(0);
-        IDLE.addFirst(scratch);
-      }
-    }
   }
 }

@@ -1,5 +1,7 @@
 package io.ottla.storage.record;
 
+import io.ottla.platform.memory.DecodingMemory;
+
 /**
  * The limits on what a batch may contain once it is decoded.
  *
@@ -14,6 +16,15 @@ package io.ottla.storage.record;
 public final class DecodedSize {
   /** The maximum decoded size of a batch, inclusive. */
   public static final int MAX_BYTES = 32 * 1024 * 1024;
+
+  /** What decompressing needs besides its output: copies of the batch and of one of its parts. */
+  static final int WORKING_BYTES = 2 * RecordBatch.MAX_BYTES;
+
+  /**
+   * The maximum size of the uncompressed records of a batch that a client sends to this process,
+   * inclusive. It is less than {@link #MAX_BYTES} with a small heap, but does not apply to readers.
+   */
+  public static final int MAX_NEW_RECORDS_BYTES = maxNewRecordsBytes(DecodingMemory.POOL_BYTES);
 
   /**
    * The maximum number of headers of a record, inclusive. A record is always decoded as a whole.
@@ -32,6 +43,11 @@ public final class DecodedSize {
   private static final int RECORD_OVERHEAD_BYTES = 48;
 
   private DecodedSize() {}
+
+  /** Returns {@link #MAX_NEW_RECORDS_BYTES} for a pool of the given size, in whole MiB. */
+  public static int maxNewRecordsBytes(int poolBytes) {
+    return Math.clamp((poolBytes - WORKING_BYTES) >> 20 << 20, RecordBatch.MAX_BYTES, MAX_BYTES);
+  }
 
   /**
    * Returns the decoded size of records that have the given size and number of headers in total.

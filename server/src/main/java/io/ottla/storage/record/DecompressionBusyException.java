@@ -1,27 +1,26 @@
 package io.ottla.storage.record;
 
+import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Thrown to a reader of a large batch while another one has reserved the memory for decompressing
- * it. Nothing has failed. Clients can start any number of readers, so these must drop their batch
- * before they wait, which {@link #retry} does.
+ * Thrown to a reader of a large batch while others have reserved the memory for decompressing it.
+ * Nothing has failed. Clients can start any number of readers, so all but a few must drop their
+ * batch while they wait, which {@link #retry} arranges.
  */
 public final class DecompressionBusyException extends IOException {
   private static final long serialVersionUID = 1L;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * The right to compete for a slot after a first attempt has failed, so that owners take turns
-   * however many readers each has.
+   * The right to wait for memory with a batch. Owners take turns, however many readers each has.
    */
   private static final FairPermits TURNS = new FairPermits(4);
 
-  private final ReentrantLock slot;
+  /** When the thread that has a turn stops waiting, by {@link System#nanoTime}. */
+  private static final ScopedValue<Long> DEADLINE_NANOS = ScopedValue.newInstance();
 
   /** Reads batches from the log and decodes them. Must be safe to repeat. */
   @FunctionalInterface
@@ -29,13 +28,12 @@ public final class DecompressionBusyException extends IOException {
     T run() throws IOException;
   }
 
-  DecompressionBusyException(ReentrantLock slot) {
+  private DecompressionBusyException() {
     super("the memory for decompressing large batches is in use; retry the request");
-    this.slot = slot;
   }
 
   /**
-   * Runs a read, and repeats it whenever the memory that it lacked is released.
+   * Runs a read, and if it lacks memory, repeats it in its turn. It then waits for the memory.
    *
    * @throws DecompressionBusyException after five seconds, or if the thread is interrupted
    */
@@ -46,33 +44,21 @@ public final class DecompressionBusyException extends IOException {
     } catch (DecompressionBusyException busy) {
       Duration remaining = Duration.ofNanos(deadlineNanos - System.nanoTime());
       try (var _ = TURNS.tryAcquire(remaining).orElseThrow(() -> busy)) {
-        return repeat(read, busy, deadlineNanos);
+        return ScopedValue.where(DEADLINE_NANOS, deadlineNanos).call(read::run);
       }
     }
   }
 
-  private static <T> T repeat(Read<T> read, DecompressionBusyException first, long deadlineNanos)
-      throws IOException {
-    DecompressionBusyException busy = first;
-    while (busy.awaitSlot(deadlineNanos - System.nanoTime())) {
-      try {
-        return read.run();
-      } catch (DecompressionBusyException e) {
-        busy = e;
-      }
+  /** Reserves memory, and waits for it only during the second attempt of {@link #retry}. */
+  static DecodingMemory reserveOrThrow(long bytes) throws DecompressionBusyException {
+    DecodingMemory memory =
+        DEADLINE_NANOS.isBound()
+            ? DecodingMemory.tryReserveNext(
+                bytes, Duration.ofNanos(DEADLINE_NANOS.get() - System.nanoTime()))
+            : DecodingMemory.tryReserve(bytes);
+    if (memory == null) {
+      throw new DecompressionBusyException();
     }
-    throw busy;
-  }
-
-  private boolean awaitSlot(long timeoutNanos) {
-    try {
-      if (timeoutNanos > 0 && slot.tryLock(timeoutNanos, TimeUnit.NANOSECONDS)) {
-        slot.unlock();
-        return true;
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
-    return false;
+    return memory;
   }
 }

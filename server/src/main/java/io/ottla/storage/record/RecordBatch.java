@@ -1,7 +1,6 @@
 package io.ottla.storage.record;
 
 import java.nio.ByteBuffer;
-import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
@@ -147,12 +146,12 @@ public final class RecordBatch {
    *     from malicious input
    */
   public BatchPart partAt(long offset) throws CorruptBatchException {
-    return select(BatchSplitter.split(this), offset);
+    return new BatchPart(this, BatchSplitter.partAt(this, offset));
   }
 
-  /** Like {@link #partAt}, but throws instead of blocking. */
+  /** Like {@link #partAt}, but throws instead of waiting for large batches and values. */
   public BatchPart tryPartAt(long offset) throws CorruptBatchException, DecompressionBusyException {
-    return select(BatchSplitter.trySplit(this), offset);
+    return new BatchPart(this, BatchSplitter.tryPartAt(this, offset));
   }
 
   /**
@@ -169,14 +168,6 @@ public final class RecordBatch {
     return prefix == null ? tryPartAt(offset) : new BatchPart(this, prefix);
   }
 
-  private BatchPart select(List<BatchPart.Content> parts, long offset) {
-    int index = 0;
-    while (index < parts.size() - 1 && offset >= baseOffset() + parts.get(index).endDelta()) {
-      index++;
-    }
-    return new BatchPart(this, parts.get(index));
-  }
-
   /** Returns a cursor over the records of all parts. Blocks and throws like {@link #partAt}. */
   public RecordScanner scanner() throws CorruptBatchException {
     return new RecordScanner(this, partAt(baseOffset()).content(), nextOffset());
@@ -188,14 +179,6 @@ public final class RecordBatch {
    */
   public RecordScanner tryScanner() throws CorruptBatchException, DecompressionBusyException {
     return new RecordScanner(this, tryPartAt(baseOffset()).content(), nextOffset());
-  }
-
-  /** Returns the uncompressed records in a buffer that has an array. */
-  ByteBuffer decompress(int limitBytes) throws CorruptBatchException {
-    ByteBuffer records = Codec.of(compression()).decompress(payload(), limitBytes);
-    return records.hasArray()
-        ? records
-        : ByteBuffer.allocate(records.remaining()).put(records).flip();
   }
 
   /** Returns a view of the records as they are stored. */

@@ -3,17 +3,37 @@ package io.ottla.platform.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ottla.storage.record.DecodedSize;
+import io.ottla.storage.record.RecordBatch;
 import org.junit.jupiter.api.Test;
 
 class MemoryBudgetTest {
   private static final long MIB = 1 << 20;
 
   @Test
-  void totalBudgetLeavesHeadroomForEveryHeapSize() {
-    for (long heapBytes = 64 * MIB; heapBytes <= 64L * 1024 * MIB; heapBytes += heapBytes / 7) {
-      assertThat(MemoryBudget.ofHeap(heapBytes).totalBytes())
+  void poolsAndDecodingFitEveryHeap() {
+    for (long heapBytes = 90 * MIB; heapBytes <= 64L * 1024 * MIB; heapBytes += heapBytes / 37) {
+      MemoryBudget budget = MemoryBudget.ofHeap(heapBytes);
+
+      assertThat(budget.totalBytes())
           .as("heap of %d bytes", heapBytes)
           .isBetween(heapBytes / 2, heapBytes * 85 / 100);
+      assertThat(
+              budget.totalBytes()
+                  + MemoryBudget.decodingBytes(heapBytes)
+                  + budget.parsedSchemaBytes())
+          .as("heap of %d bytes", heapBytes)
+          .isLessThan(heapBytes);
+    }
+  }
+
+  @Test
+  void largestNewBatchFitsTheMemoryForDecodingOfEveryHeap() {
+    for (long heapBytes = 90 * MIB; heapBytes <= 64L * 1024 * MIB; heapBytes += heapBytes / 37) {
+      int poolBytes = MemoryBudget.decodingBytes(heapBytes);
+
+      assertThat(DecodedSize.maxNewRecordsBytes(poolBytes) + 2 * RecordBatch.MAX_BYTES)
+          .isLessThanOrEqualTo(poolBytes);
     }
   }
 
@@ -28,7 +48,7 @@ class MemoryBudgetTest {
 
   @Test
   void rejectsHeapTooSmallForOneCluster() {
-    assertThatThrownBy(() -> MemoryBudget.ofHeap(16 * MIB))
+    assertThatThrownBy(() -> MemoryBudget.ofHeap(64 * MIB))
         .isInstanceOf(IllegalArgumentException.class);
   }
 }

@@ -15,7 +15,8 @@ public final class TestBudgets {
         budget.consumers(),
         budget.queuePartitionReplicas(),
         budget.partitionReplicas(),
-        limit);
+        limit,
+        budget.brokerBytes());
   }
 
   /** Returns a copy with the given limit on the state of data groups. */
@@ -29,7 +30,8 @@ public final class TestBudgets {
         budget.consumers(),
         budget.queuePartitionReplicas(),
         budget.partitionReplicas(),
-        budget.maxBrokers());
+        budget.maxBrokers(),
+        budget.brokerBytes());
   }
 
   /** Returns a copy with the given limit on registered producers. */
@@ -43,7 +45,8 @@ public final class TestBudgets {
         budget.consumers(),
         budget.queuePartitionReplicas(),
         budget.partitionReplicas(),
-        budget.maxBrokers());
+        budget.maxBrokers(),
+        budget.brokerBytes());
   }
 
   /** Returns a copy with the given limit on registered consumers. */
@@ -57,7 +60,8 @@ public final class TestBudgets {
         limit,
         budget.queuePartitionReplicas(),
         budget.partitionReplicas(),
-        budget.maxBrokers());
+        budget.maxBrokers(),
+        budget.brokerBytes());
   }
 
   /** Returns a copy with the given partition replica limit. */
@@ -71,6 +75,7 @@ public final class TestBudgets {
         budget.consumers(),
         budget.queuePartitionReplicas(),
         limit,
-        budget.maxBrokers());
+        budget.maxBrokers(),
+        budget.brokerBytes());
   }
 }

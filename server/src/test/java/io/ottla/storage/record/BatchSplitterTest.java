@@ -4,18 +4,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.content.filter.FilterThrottle;
+import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.testkit.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how large batches are divided, shared and waited for. */
+@Isolated("uses the memory for decoding, which the process shares")
 class BatchSplitterTest {
   @Test
   void partsCoverAllOffsetsOfACompactedBatch() throws Exception {
@@ -96,27 +100,73 @@ class BatchSplitterTest {
   }
 
   @Test
-  void readerOfALargeBatchRetriesOnceTheSlotIsFree() throws Exception {
+  void readerOfALargeBatchWaitsInItsTurnUntilTheMemoryIsFree() throws Exception {
     RecordBatch small = RecordBatch.wrap(RawBatches.of(Compression.ZSTD, 3, 1_000_003, 0));
     RecordBatch large = RecordBatch.wrap(RawBatches.of(Compression.ZSTD, 5, 1_000_003, 0));
-    ReentrantLock slot = BatchSplitter.slotOf(large);
     FutureTask<BatchPart> retried;
 
-    slot.lock();
-    try {
+    try (var _ = DecodingMemory.reserve(Long.MAX_VALUE)) {
       assertThat(start(() -> small.tryPartAt(0)).get().records()).hasSize(3);
       assertThatThrownBy(start(() -> large.tryPartAt(0))::get)
           .hasCauseInstanceOf(DecompressionBusyException.class);
       retried = start(() -> DecompressionBusyException.retry(() -> large.tryPartAt(4)));
-      await().until(slot::hasQueuedThreads);
-    } finally {
-      slot.unlock();
+      await().until(BatchSplitterTest::isMemoryAwaited);
     }
 
     assertThat(retried.get().records()).hasSize(1);
   }
 
-  private static FutureTask<BatchPart> start(DecompressionBusyException.Read<BatchPart> read) {
+  @Test
+  void onlyALargeProducedBatchWaitsForTheMemoryOfReaders() throws Exception {
+    var rules =
+        new BatchValidator.Rules(false, 1 << 20, RecordBatch.MAX_BYTES, true, TimestampRange.ALL);
+    ByteBuffer small = RawBatches.of(Compression.GZIP, 3, 1_000_004, 0);
+    ByteBuffer large = RawBatches.of(Compression.GZIP, 5, 1_000_004, 0);
+    FutureTask<BatchValidationResult> waiting;
+
+    try (var _ = DecodingMemory.reserve(Long.MAX_VALUE)) {
+      waiting = start(() -> BatchValidator.validate(large, rules));
+      await().until(BatchSplitterTest::isMemoryAwaited);
+      assertThat(BatchValidator.validate(small, rules))
+          .isInstanceOf(BatchValidationResult.Valid.class);
+    }
+
+    assertThat(waiting.get()).isInstanceOf(BatchValidationResult.Valid.class);
+  }
+
+  /** The holder of the memory is a conversion that needs a processor to finish. */
+  @Test
+  void scansThatWaitForMemoryGiveUpTheirProcessors() throws Exception {
+    RecordBatch large = RecordBatch.wrap(RawBatches.of(Compression.ZSTD, 5, 1_000_005, 0));
+    int scanCount = Runtime.getRuntime().availableProcessors() + 1;
+    var gotProcessor = new CountDownLatch(scanCount);
+    List<FutureTask<BatchPart>> scans = new ArrayList<>();
+
+    try (var _ = DecodingMemory.reserve(Long.MAX_VALUE)) {
+      for (int i = 0; i < scanCount; i++) {
+        scans.add(
+            start(
+                () -> {
+                  new FilterThrottle().beforeEvaluating(RecordBatch.MAX_BYTES);
+                  gotProcessor.countDown();
+                  return large.partAt(4);
+                }));
+      }
+      await().until(() -> gotProcessor.getCount() == 0);
+    }
+
+    for (FutureTask<BatchPart> scan : scans) {
+      assertThat(scan.get().records()).hasSize(1);
+    }
+  }
+
+  private static boolean isMemoryAwaited() {
+    try (var nothing = DecodingMemory.tryReserve(0)) {
+      return nothing == null;
+    }
+  }
+
+  private static <T> FutureTask<T> start(DecompressionBusyException.Read<T> read) {
     var task = new FutureTask<>(read::run);
     Thread.ofVirtual().start(task);
     return task;

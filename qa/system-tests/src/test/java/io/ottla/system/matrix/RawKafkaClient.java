@@ -38,7 +38,8 @@ public final class RawKafkaClient implements AutoCloseable {
     return new RawKafkaClient(socket);
   }
 
-  static RawKafkaClient connect(int port, String token) throws IOException {
+  /** Connects to a loopback port, and authenticates. */
+  public static RawKafkaClient connect(int port, String token) throws IOException {
     RawKafkaClient client = connect(port);
     client.send(1, new SaslHandshakeRequestData().setMechanism("PLAIN"));
     var login =
@@ -63,7 +64,7 @@ public final class RawKafkaClient implements AutoCloseable {
   }
 
   /** Sends a request, and returns the error codes in its response. */
-  Set<Errors> errors(int version, ApiMessage body) throws IOException {
+  public Set<Errors> errors(int version, ApiMessage body) throws IOException {
     return send(version, body).errorCounts().keySet();
   }
 

@@ -159,7 +159,8 @@ public final class Accumulator implements AutoCloseable {
     long recordsBytes = BatchBuilders.estimateSizeBytes(events.events());
     // Small appends are within the limit even when they are merged; see DecodedSize.
     if (recordsBytes >= AccumulatorLimits.SEPARATE_BATCH_BYTES && !events.fitInBatch()) {
-      return rejectTooLarge(append, DecodedSize.MAX_BYTES + " bytes before compression");
+      return rejectTooLarge(
+          append, DecodedSize.MAX_NEW_RECORDS_BYTES + " bytes before compression");
     }
     if (recordsBytes < AccumulatorLimits.SEPARATE_BATCH_BYTES
         && append.dedupToken().isEmpty()

@@ -64,7 +64,8 @@ public record PartitionAppend(
         headerCount += count;
       }
       long recordsBytes = BatchBuilders.estimateSizeBytes(events);
-      return DecodedSize.of(recordsBytes, events.size(), headerCount) <= DecodedSize.MAX_BYTES;
+      return recordsBytes <= DecodedSize.MAX_NEW_RECORDS_BYTES
+          && DecodedSize.of(recordsBytes, events.size(), headerCount) <= DecodedSize.MAX_BYTES;
     }
 
     @Override

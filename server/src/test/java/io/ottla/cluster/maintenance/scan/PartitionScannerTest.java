@@ -279,7 +279,7 @@ class PartitionScannerTest {
   }
 
   @Test
-  void slowFiltersOfOneOwnerReleaseTheConversionMemoryInBetween() throws IOException {
+  void slowFiltersOfOneOwnerReleaseTheDecodingMemoryInBetween() throws IOException {
     for (int queue = 1; queue <= 5; queue++) {
       partition.open(queue, "value != 'a'", false);
     }

@@ -12,8 +12,8 @@ import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
-import io.ottla.content.schema.ConversionMemory;
 import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.security.authentication.QuotaTracker;
@@ -42,7 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how {@link RecordCollector} decodes values on a node whose metadata lags. */
-@Isolated("uses the memory for conversions, which the process shares")
+@Isolated("uses the memory for decoding, which the process shares")
 class DecodingTest {
   /** Fields that have no bytes, and 2 kB as JSON, which is too much for a batch to cache. */
   private static final String NULL_FIELDS = forLongNames("{'name':'%s','type':'null'},");
@@ -98,7 +98,7 @@ class DecodingTest {
     var read =
         new FutureTask<>(() -> new RecordCollector(schemas, limits(1, 1)).decodeAndAdd(large));
 
-    try (var _ = ConversionMemory.reserve(Long.MAX_VALUE)) {
+    try (var _ = DecodingMemory.reserve(Long.MAX_VALUE)) {
       Thread reader = Thread.ofPlatform().start(read);
       await().until(() -> reader.getState() == Thread.State.WAITING);
 
@@ -135,7 +135,7 @@ class DecodingTest {
     var read = new FutureTask<>(() -> collector.decodeAndAdd(large));
     assertThat(pool.tryReserve(150_000)).isTrue();
 
-    try (var _ = ConversionMemory.reserve(Long.MAX_VALUE)) {
+    try (var _ = DecodingMemory.reserve(Long.MAX_VALUE)) {
       Thread.ofPlatform().start(read);
       await().until(read::isDone);
     }
@@ -164,7 +164,7 @@ class DecodingTest {
   }
 
   private static boolean isPoolUnused() {
-    try (var all = ConversionMemory.tryReserve(Long.MAX_VALUE)) {
+    try (var all = DecodingMemory.tryReserve(Long.MAX_VALUE)) {
       return all != null;
     }
   }
