@@ -153,12 +153,13 @@ var MemberDocument;
 
 /**
  * @typedef {{topic: string, partition: number, consumer_id: ?number, position: ?number, committed: ?number, end_offset: number,
- *   last_stable_offset: number, lag: number, failure: ?{offset: number, error: ?string, count: number, first_at: string, last_at: string}}}
+ *   last_stable_offset: number, lag: ?number,
+ *   failure: ?{offset: number, error: ?string, count: number, first_at: string, last_at: string}}}
  */
 var GroupPartition;
 
 /**
- * @typedef {{group: string, cluster: string, state: string, generation: number, lag: number, members: !Array<MemberDocument>,
+ * @typedef {{group: string, cluster: string, state: string, generation: number, lag: ?number, members: !Array<MemberDocument>,
  *   partitions: !Array<GroupPartition>}}
  */
 var GroupDocument;

@@ -72,7 +72,7 @@ function Summary({ group, status }) {
   return h(Stats, {
     stats: [
       ['Status', h(Badge, status)],
-      ['Lag', number(group.lag), group.lag === 1 ? 'event' : 'events'],
+      group.lag === null ? ['Lag', 'Unknown'] : ['Lag', number(group.lag), group.lag === 1 ? 'event' : 'events'],
       ['Behind by', age(group.lag_ms)],
       ['Active members', countActive(group.members), group.state === 'balancing' && 'rebalancing'],
     ],
@@ -84,7 +84,7 @@ function columnsOf({ cluster, group, members }) {
   const owners = new Map(
     active.flatMap((member) => [...member.assignment, ...member.revoking].map((each) => [keyOf(each), memberName(member)])),
   );
-  const next = (each) => each.last_stable_offset - each.lag;
+  const next = (each) => (each.lag === null ? null : each.last_stable_offset - each.lag);
   const showNext = (each) =>
     each.failure
       ? h('a', { href: linkToEvent(cluster, each, each.failure.offset) }, h(Badge, { tone: 'error', text: 'Failed' }))
@@ -106,6 +106,10 @@ function columnsOf({ cluster, group, members }) {
 function Members({ group }) {
   const [showsAll, setShowsAll] = useState(false);
   const lags = new Map(group.partitions.map((each) => [keyOf(each), each.lag]));
+  const lagOf = ({ assignment }) => {
+    const known = assignment.map((each) => lags.get(keyOf(each)) ?? null).filter((lag) => lag !== null);
+    return known.length === 0 && assignment.length > 0 ? null : known.reduce((sum, lag) => sum + lag, 0);
+  };
   const inactive = group.members.filter((member) => !member.active).length;
   const rows = group.members
     .filter((member) => member.active || showsAll)
@@ -119,11 +123,7 @@ function Members({ group }) {
       value: (member) => h(Badge, member.active ? { tone: 'good', text: 'Active' } : { tone: 'idle', text: 'Inactive' }),
     },
     { name: 'partitions', isMinor: true, value: (member) => partitionsOf(member) || '–' },
-    {
-      name: 'lag',
-      isNumber: true,
-      value: (member) => number(member.assignment.reduce((sum, each) => sum + (lags.get(keyOf(each)) ?? 0), 0)),
-    },
+    { name: 'lag', isNumber: true, value: (member) => number(lagOf(member)) },
     { name: 'last seen', isNumber: true, value: (member) => `${age(msSince(member.last_seen_at))} ago` },
   ];
   return [

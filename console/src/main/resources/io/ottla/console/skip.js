@@ -18,6 +18,9 @@ import { Field, Form, Loaded, Notice } from './ui.js';
 async function checkSkip({ cluster, topic, group, event: { partition, offset } }, signal) {
   const { members, partitions } = await get(pathOf('group', group), { cluster }, signal);
   const progress = partitions.find((each) => each.topic === topic && each.partition === partition);
+  if (progress?.lag === null) {
+    return { members, blockedReason: `${group} has no committed offset in this partition, so its next event is unknown.` };
+  }
   // The next event may be past the committed offset, because retention and compaction leave gaps.
   const start = progress ? { offset: progress.last_stable_offset - progress.lag } : { from: 'earliest' };
   const { events } = await get('/events', { cluster, topic, partition, ...start, max_events: 1 }, signal);

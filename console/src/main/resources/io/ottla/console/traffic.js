@@ -114,12 +114,13 @@ export function GroupProgress({ group, hasBacklog }) {
     h(Loaded, { live }, (history) => {
       const { published_events: published, consumed_events: consumed } = history;
       const rates = recentRates(history);
+      const noBacklog = group.lag === null ? '–' : h(Badge, { tone: 'good', text: 'No backlog' });
       return [
         h(Stats, {
           stats: [
             ['Published', rate(rates?.published), rates && 'per second'],
             ['Consumed', rate(rates?.consumed), rates && 'per second'],
-            ['Trend', ...(hasBacklog ? trendOf(group.lag, rates) : [h(Badge, { tone: 'good', text: 'No backlog' })])],
+            ['Trend', ...(hasBacklog ? trendOf(group.lag, rates) : [noBacklog])],
           ],
         }),
         h(

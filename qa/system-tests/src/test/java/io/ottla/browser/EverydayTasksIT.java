@@ -17,7 +17,7 @@ class EverydayTasksIT {
   @RegisterExtension
   static final ConsoleExtension console = ConsoleExtension.of(() -> ConsoleServer.start(List.of()));
 
-  /** Creates a topic and publishes five one-hour-old events to each partition. */
+  /** Creates a topic and imports five events with old timestamps into each partition. */
   @BeforeAll
   static void createFirstTopic() throws IOException, InterruptedException {
     assertThat(console.text("No clusters yet.")).isVisible();
@@ -71,8 +71,8 @@ class EverydayTasksIT {
     console.api().get(pollPath + "packer&session_timeout_ms=600000").expect(200);
     console.open("");
 
-    assertThat(console.problem("Consumer group \"warehouse\" is lagging.")).isVisible();
     assertThat(console.stat("Lag of active groups")).hasText("6 events");
+    assertThat(console.link("Consumer group \"warehouse\" is lagging.")).hasCount(0);
     console.link("orders").click();
     console.page().locator(".tabs").getByText("Readers").click();
     assertThat(console.rows("Groups")).containsText(new String[] {"warehouse", "abandoned"});

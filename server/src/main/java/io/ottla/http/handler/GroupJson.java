@@ -23,7 +23,7 @@ record GroupJson(
     String protocol,
     List<MemberJson> members,
     List<ProgressJson> partitions,
-    long lag,
+    OptionalLong lag,
     OptionalLong lagMs,
     String offsetsTopic,
     int offsetsPartition) {
@@ -67,7 +67,7 @@ record GroupJson(
       OptionalLong committed,
       long endOffset,
       long lastStableOffset,
-      long lag,
+      OptionalLong lag,
       OptionalLong lagMs,
       Optional<FailedEvent> failure) {
 

@@ -277,6 +277,11 @@ public final class GuardedClock implements InstantSource {
     return originMs;
   }
 
+  /** Like {@link #ageOriginMs}, as the wall-clock time that is equally long ago. */
+  public long ageOriginWallMs(long atMs) {
+    return now().toWallMs(ageOriginMs(atMs));
+  }
+
   private static boolean isTrusted(Gap gap, long lengthMs, long uptimeMs) {
     long confirmedMs = gap.confirmedMs() + uptimeMs;
     return !gap.invalidated()

@@ -159,7 +159,6 @@ public final class DescribeConsumerGroups {
                                 new MemberKey(group.name(), member.id()), member.sinceMs()))))
             .toList(),
         partitions,
-        progress.stream().mapToLong(PartitionProgress::lag).sum(),
         GroupCoordinators.dataGroupOf(group.name(), cluster.coordinatorCount()) - 1);
   }
 

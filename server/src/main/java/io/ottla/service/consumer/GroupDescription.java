@@ -7,11 +7,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * The user-facing description of a consumer group. Immutable.
  *
- * @param lag the total lag of all partitions, in offsets
  * @param offsetsPartition the partition of {@code __consumer_offsets} that stores the group
  */
 public record GroupDescription(
@@ -19,19 +19,36 @@ public record GroupDescription(
     String protocol,
     List<MemberDescription> members,
     List<OwnedPartition> partitions,
-    long lag,
     int offsetsPartition) {
 
   /**
-   * Returns the maximum time lag of all partitions in milliseconds, or empty if it is unknown for
-   * any partition.
+   * Returns the sum of the known lags of the partitions, in offsets. Empty if some lag is unknown,
+   * and all other partitions are empty.
+   */
+  public OptionalLong lag() {
+    long sum = withKnownLag().mapToLong(progress -> progress.lag().orElseThrow()).sum();
+    boolean isKnown =
+        sum > 0
+            || withKnownLag().count() == partitions.size()
+            || withKnownLag().anyMatch(progress -> progress.committed().isPresent());
+    return isKnown ? OptionalLong.of(sum) : OptionalLong.empty();
+  }
+
+  /**
+   * Returns the maximum time lag of the partitions that count towards {@link #lag}, in
+   * milliseconds. Empty if it is unknown for any of them.
    */
   public OptionalLong lagMs() {
-    List<OptionalLong> lags =
-        partitions.stream().map(partition -> partition.progress().lagMs()).toList();
-    return lags.contains(OptionalLong.empty())
+    List<OptionalLong> lags = withKnownLag().map(PartitionProgress::lagMs).toList();
+    return lag().isEmpty() || lags.contains(OptionalLong.empty())
         ? OptionalLong.empty()
         : OptionalLong.of(lags.stream().mapToLong(OptionalLong::getAsLong).max().orElse(0));
+  }
+
+  private Stream<PartitionProgress> withKnownLag() {
+    return partitions.stream()
+        .map(OwnedPartition::progress)
+        .filter(progress -> progress.lag().isPresent());
   }
 
   /**

@@ -10,11 +10,14 @@ import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 
 /**
@@ -39,53 +42,71 @@ public final class GroupLags {
   }
 
   /**
-   * Returns a group's lag in events, by topic name. Covers the topics that its members subscribe to
-   * and those in which it has committed offsets, unless it {@link Group#hasLeft has left} them. A
-   * lag is empty if a partition of the topic is unavailable.
+   * Returns the sorted names of the topics that a group's members subscribe to, and of those in
+   * which it has committed offsets, unless it {@link Group#hasLeft has left} them.
+   */
+  public Set<String> topicsOf(Group group) {
+    Set<UUID> ids = new HashSet<>();
+    group.offsets().keySet().forEach(partition -> ids.add(partition.topicId()));
+    group.header().ifPresent(header -> ids.addAll(header.topics().keySet()));
+    Set<String> names = new TreeSet<>();
+    ids.forEach(id -> consumedTopic(group, id).ifPresent(names::add));
+    return names;
+  }
+
+  private Optional<String> consumedTopic(Group group, UUID topicId) {
+    return view.topic(topicId).map(Topic::name).filter(name -> !group.hasLeft(name));
+  }
+
+  /**
+   * Returns a group's lag in events, in each of {@link #topicsOf its topics}. A partition counts
+   * only if it is known where the group reads it, and a topic with events and without such a
+   * partition is omitted. A lag is empty if a partition that counts is unavailable.
    */
   public Map<String, OptionalLong> lagByTopic(Group group) {
     Map<UUID, Long> byTopic = new HashMap<>();
     group
         .offsets()
         .forEach(
-            (partition, commit) ->
-                byTopic.merge(partition.topicId(), lag(partition, commit.offset()), this::sum));
+            (partition, commit) -> {
+              if (commit.offset() >= 0) {
+                byTopic.merge(partition.topicId(), lag(partition, commit.offset()), this::sum);
+              }
+            });
     group
         .header()
         .ifPresent(header -> addLagWithoutCommit(byTopic, group, header.topics().values()));
     Map<String, OptionalLong> byName = new TreeMap<>();
     byTopic.forEach(
         (topicId, lag) ->
-            view.topic(topicId)
-                .filter(topic -> !group.hasLeft(topic.name()))
+            consumedTopic(group, topicId)
                 .ifPresent(
-                    topic ->
+                    name ->
                         byName.put(
-                            topic.name(),
-                            lag == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(lag))));
+                            name, lag == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(lag))));
     return byName;
   }
 
-  /** Returns the sum of the lags, or empty if any of them is unknown. */
-  public static OptionalLong sum(Iterable<OptionalLong> lags) {
-    long sum = 0;
-    for (OptionalLong lag : lags) {
-      if (lag.isEmpty()) {
-        return OptionalLong.empty();
-      }
-      sum += lag.getAsLong();
-    }
-    return OptionalLong.of(sum);
+  /** Returns the sum of a group's lags in some topics, or empty if none counts or any is empty. */
+  public static OptionalLong sum(Map<String, OptionalLong> lags, Set<String> topics) {
+    return lags.containsValue(OptionalLong.empty()) || (lags.isEmpty() && !topics.isEmpty())
+        ? OptionalLong.empty()
+        : OptionalLong.of(lags.values().stream().mapToLong(OptionalLong::getAsLong).sum());
   }
 
   private void addLagWithoutCommit(
       Map<UUID, Long> byTopic, Group group, Iterable<GroupTopic> subscribed) {
     for (GroupTopic topic : subscribed) {
+      boolean isEmpty = true;
       for (int i = 0; i < topic.partitions(); i++) {
         TopicPartition partition = new TopicPartition(topic.id(), i);
-        if (!group.offsets().containsKey(partition)) {
+        if (group.offset(partition).isEmpty() && group.startsAtBeginning()) {
           byTopic.merge(topic.id(), lag(partition, 0), this::sum);
         }
+        isEmpty = isEmpty && lag(partition, 0) == 0;
+      }
+      if (isEmpty) {
+        byTopic.putIfAbsent(topic.id(), 0L);
       }
     }
   }

@@ -248,7 +248,7 @@ public final class ActivityRecorder implements AutoCloseable {
     GroupLags groupLags = new GroupLags(cluster);
     Map<String, GroupSample> samples = new HashMap<>();
     for (Group group : NamedGroups.listAll(cluster)) {
-      GroupLags.sum(groupLags.lagByTopic(group).values())
+      GroupLags.sum(groupLags.lagByTopic(group), groupLags.topicsOf(group))
           .ifPresent(lag -> samples.put(group.name(), sampleGroup(group, lag)));
     }
     return samples;

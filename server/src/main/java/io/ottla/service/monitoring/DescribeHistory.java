@@ -94,7 +94,7 @@ public final class DescribeHistory {
     authorization.checkGroup(cluster, groupName);
     Group group = LeaderRetry.call(cluster, () -> findGroup(cluster, groupName));
     // Only the totals over all topics are recorded, so they cannot be filtered by permission.
-    List<String> topics = List.copyOf(new GroupLags(cluster).lagByTopic(group).keySet());
+    List<String> topics = List.copyOf(new GroupLags(cluster).topicsOf(group));
     boolean isAuthorized =
         topics.stream()
             .allMatch(

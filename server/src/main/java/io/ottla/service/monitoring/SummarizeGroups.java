@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -43,7 +44,7 @@ public final class SummarizeGroups {
    * A consumer group and its total lag. Immutable.
    *
    * @param topics the sorted names of the topics that it subscribes to or has committed offsets in
-   * @param lag the total lag in these topics, in events; empty if a partition is unavailable
+   * @param lag the total lag in these topics, in events; empty if it is unknown
    * @param lagMs the age of the oldest uncommitted event at the last measurement; empty if not
    *     measured
    * @param recentLags the lag samples of the last three minutes, oldest first. Empty if any topic
@@ -78,20 +79,20 @@ public final class SummarizeGroups {
     GroupLags lags = new GroupLags(cluster);
     List<ClusterActivity> recentActivity = recentActivity(cluster);
     return group -> {
-      Map<String, OptionalLong> byTopic = lags.lagByTopic(group);
+      Set<String> topics = lags.topicsOf(group);
       boolean isPartial =
-          byTopic
-              .keySet()
-              .removeIf(
-                  topic ->
-                      !topicFilter.orElse(topic).equals(topic)
-                          || !resolver
-                              .authorization()
-                              .allowsTopicInGroup(cluster.name(), topic, group.name()));
+          topics.removeIf(
+              topic ->
+                  !topicFilter.orElse(topic).equals(topic)
+                      || !resolver
+                          .authorization()
+                          .allowsTopicInGroup(cluster.name(), topic, group.name()));
+      Map<String, OptionalLong> byTopic = lags.lagByTopic(group);
+      byTopic.keySet().retainAll(topics);
       return new GroupSummary(
           DescribeConsumerGroups.summary(cluster, group),
-          List.copyOf(byTopic.keySet()),
-          GroupLags.sum(byTopic.values()),
+          List.copyOf(topics),
+          GroupLags.sum(byTopic, topics),
           group.isImplicit() ? OptionalLong.empty() : maxLagMs(cluster, group, byTopic),
           isPartial
               ? List.of()
@@ -112,13 +113,16 @@ public final class SummarizeGroups {
 
   private OptionalLong maxLagMs(
       ServingCluster cluster, Group group, Map<String, OptionalLong> lags) {
-    return lags.entrySet().stream()
-        .map(
-            lag ->
-                lag.getValue().equals(OptionalLong.of(0))
-                    ? OptionalLong.of(0)
-                    : timeLagSampler.lagMs(cluster, group.name(), lag.getKey()))
-        .flatMapToLong(OptionalLong::stream)
-        .max();
+    List<OptionalLong> ages =
+        lags.entrySet().stream()
+            .map(
+                lag ->
+                    lag.getValue().equals(OptionalLong.of(0))
+                        ? OptionalLong.of(0)
+                        : timeLagSampler.lagMs(cluster, group.name(), lag.getKey()))
+            .toList();
+    return ages.contains(OptionalLong.empty())
+        ? OptionalLong.empty()
+        : ages.stream().mapToLong(OptionalLong::getAsLong).max();
   }
 }

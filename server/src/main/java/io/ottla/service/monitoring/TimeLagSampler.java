@@ -25,9 +25,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Samples the time lag of each named consumer group per topic, which is the age of its oldest
- * uncommitted event. This runs in the background because it reads files, which a metrics scrape
- * must not do.
+ * Samples the time lag of each named consumer group per topic, which is how long its oldest
+ * uncommitted event has waited. This runs in the background because it may call other nodes for
+ * each partition.
  *
  * <h2>Threads</h2>
  *
@@ -51,7 +51,7 @@ public final class TimeLagSampler implements AutoCloseable {
   /**
    * The time lags in one state of a cluster. While it lasts, each lag above zero grows with time.
    *
-   * @param unreadable the groups whose oldest uncommitted event in some partition was unreadable
+   * @param unreadable the groups whose time lag in some partition could not be looked up
    * @param wallMs when the lags were measured
    * @param isReusable whether the age of every oldest uncommitted event is known
    * @param elapsedMs the time from the measurement to the latest pass
@@ -143,7 +143,7 @@ public final class TimeLagSampler implements AutoCloseable {
     return new ClusterLags(lagsMs, unreadable, wallMs, isReusable, 0);
   }
 
-  /** Records a group's lags. Returns false if an event is unreadable or has a future timestamp. */
+  /** Records a group's lags. Returns false if an event has no age yet, or an unknown one. */
   private static boolean measure(
       ServingCluster cluster, Group group, Map<LagKey, Long> samples, Set<String> unreadable) {
     Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
@@ -159,6 +159,9 @@ public final class TimeLagSampler implements AutoCloseable {
       return false;
     }
     for (PartitionProgress partition : progress.partitions()) {
+      if (partition.lag().isEmpty()) {
+        continue;
+      }
       LagKey key = new LagKey(group.name(), partition.topic());
       partition
           .lagMs()
@@ -166,7 +169,7 @@ public final class TimeLagSampler implements AutoCloseable {
               lagMs -> samples.merge(key, lagMs, Math::max), () -> unreadable.add(group.name()));
     }
     return progress.partitions().stream()
-        .allMatch(partition -> partition.lag() == 0 || partition.lagMs().orElse(0) > 0);
+        .allMatch(partition -> partition.lag().orElse(0) == 0 || partition.lagMs().orElse(0) > 0);
   }
 
   /** Signals the sampling thread to stop, without waiting for it. */

@@ -153,6 +153,14 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
+  public OptionalLong appendedByMs(UUID topicId, int partition, long offset) {
+    PartitionReplica replica = stateMachine.find(topicId, partition);
+    return replica == null
+        ? OptionalLong.empty()
+        : replica.log().appendTimes().appendedByMs(offset);
+  }
+
+  @Override
   public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition position)
       throws IOException {
     PartitionReplica replica = stateMachine.find(topicId, partition);

@@ -1,5 +1,6 @@
 package io.ottla.state.partition;
 
+import io.ottla.storage.log.AppendTimes;
 import io.ottla.storage.log.RemoteExtent;
 import io.ottla.storage.segment.LeaderEpochCache;
 import io.ottla.storage.segment.ReadTarget;
@@ -80,6 +81,12 @@ public interface PartitionReader {
    * Returns empty if there is no such record or the partition is unknown.
    */
   OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset) throws IOException;
+
+  /**
+   * Returns the guarded time by which an offset had been appended; see {@link AppendTimes}. Reads
+   * no file. Returns empty if the offset or the partition is unknown.
+   */
+  OptionalLong appendedByMs(UUID topicId, int partition, long offset) throws IOException;
 
   /**
    * Returns the partition's segments, with the active segment last, or an empty list if the

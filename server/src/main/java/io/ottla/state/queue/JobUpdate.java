@@ -120,6 +120,9 @@ final class JobUpdate {
         state.waitingAfter(job.deliveries()).add(updated);
       }
     }
+    if (dueMs == 0) {
+      state.onRequeued(job, view.nowMs);
+    }
     state.history.add(JobHistory.Type.RESCHEDULED, job, view.nowMs, "");
   }
 

@@ -310,33 +310,9 @@ public final class QueueView {
     return isBlocking ? Optional.of(range.slice(0, range.first() + 1)) : Optional.empty();
   }
 
-  /**
-   * Returns the offsets of up to three unfinished events, one of which has probably been due the
-   * longest. Events that are not yet due for their first delivery are left out.
-   */
-  public List<Long> oldestDueOffsets() {
-    List<Long> offsets = new ArrayList<>();
-    DeliveryRange taken =
-        min(
-            DeliveryRange.BY_OFFSET,
-            state.leased.ceiling(0),
-            state.retrying.lowest(),
-            state.suspects.lowest(),
-            ifDue(state.untried.firstDue()),
-            ifDue(requeued.firstDue()));
-    if (taken != null) {
-      offsets.add(taken.first());
-    }
-    Position skipped = state.cursor.longestDueSkipped(index, nowMs);
-    if (skipped != null) {
-      offsets.add(skipped.offset());
-    }
-    long untaken = state.scan == null ? state.cursor.nextOffset() : state.scan.examinedOffset();
-    long next = state.cursor.firstDueFrom(index, untaken, stableOffset, nowMs);
-    if (next < stableOffset) {
-      offsets.add(next);
-    }
-    return offsets;
+  /** Returns waiting jobs among which is the one that has waited the longest, if any job waits. */
+  public List<WaitingJobs> longestWaiting() {
+    return WaitingJobs.find(this, logEndOffset);
   }
 
   /** Returns the first {@value #MAX_DEAD_RANGES} ranges of dead letters at or after an offset. */

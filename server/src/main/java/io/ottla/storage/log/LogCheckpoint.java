@@ -30,6 +30,7 @@ import java.util.Map;
  * @param openTransactions the transactions that have not ended
  * @param abortIndexes the files that list the aborted transactions, in offset order
  * @param remoteSegments the objects of the offloaded segments, by base offset
+ * @param appendTimes when the offsets were appended, in ascending order
  */
 public record LogCheckpoint(
     long startOffset,
@@ -38,7 +39,8 @@ public record LogCheckpoint(
     List<EpochStart> epochs,
     @HeapBytes(HeapLimit.MAP_ENTRY_BYTES) List<TransactionRange> openTransactions,
     @HeapBytes(Segment.HEAP_BYTES) List<AbortIndexSummary> abortIndexes,
-    Map<Long, RemoteSegment> remoteSegments) {
+    Map<Long, RemoteSegment> remoteSegments,
+    List<AppendTimes.Mark> appendTimes) {
 
   /**
    * The size of an abort index, and the offsets {@code [firstOffset, endOffset)} that its
@@ -64,7 +66,7 @@ public record LogCheckpoint(
 
   public LogCheckpoint(
       long startOffset, long endOffset, List<SegmentSummary> segments, List<EpochStart> epochs) {
-    this(startOffset, endOffset, segments, epochs, List.of(), List.of(), Map.of());
+    this(startOffset, endOffset, segments, epochs, List.of(), List.of(), Map.of(), List.of());
   }
 
   public LogCheckpoint {
@@ -92,7 +94,14 @@ public record LogCheckpoint(
    */
   public LogCheckpoint withoutRemoteSegments() {
     return new LogCheckpoint(
-        startOffset, endOffset, segments, epochs, openTransactions, abortIndexes, Map.of());
+        startOffset,
+        endOffset,
+        segments,
+        epochs,
+        openTransactions,
+        abortIndexes,
+        Map.of(),
+        appendTimes);
   }
 
   /** Returns the segments that have files, in offset order. The last is the active segment. */

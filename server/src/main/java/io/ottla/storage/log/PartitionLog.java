@@ -79,6 +79,7 @@ public final class PartitionLog implements AutoCloseable {
   private volatile long flushedDirectoryVersion;
   private volatile SegmentList segments;
   private volatile LeaderEpochCache epochs;
+  private volatile AppendTimes appendTimes = new AppendTimes(List.of());
   private volatile long startOffset;
   private volatile long endOffset;
 
@@ -143,6 +144,7 @@ public final class PartitionLog implements AutoCloseable {
     PartitionLog log = new PartitionLog(disk, directory, config, openFiles, segments);
     restorer.missingRanges().forEach(log.repair::recordCorruption);
     log.epochs = new LeaderEpochCache(checkpoint.epochs());
+    log.appendTimes = new AppendTimes(checkpoint.appendTimes());
     log.startOffset = checkpoint.startOffset();
     log.endOffset = checkpoint.endOffset();
     log.transactions.restore(checkpoint);
@@ -179,6 +181,7 @@ public final class PartitionLog implements AutoCloseable {
     ByteBuffer rest = batch.slice(batch.position() + headBytes, sizeBytes - headBytes);
     epochs = updatedEpochs;
     segments.getLast().append(head, rest, appendTimeMs);
+    appendTimes.add(nextOffset, appendTimeMs);
     failed = false;
     endOffset = nextOffset;
     return baseOffset;
@@ -499,7 +502,12 @@ public final class PartitionLog implements AutoCloseable {
         segmentsOnDisk().size() - (segments.size() - 1) + transactions.obsoleteIndexes().size();
     return (long) otherFiles * Segment.HEAP_BYTES
         + (long) transactions.open().size() * HeapLimit.MAP_ENTRY_BYTES
-        + (long) epochs.epochs().size() * HeapLimit.LIST_ELEMENT_BYTES;
+        + (long) epochs.epochs().size() * HeapLimit.LIST_ELEMENT_BYTES
+        + appendTimes.heapBytes();
+  }
+
+  public AppendTimes appendTimes() {
+    return appendTimes;
   }
 
   /** Returns the timestamp lookups for this log. */
@@ -540,7 +548,8 @@ public final class PartitionLog implements AutoCloseable {
             epochs.epochs(),
             transactions.open(),
             transactions.indexes().stream().map(AbortIndex::summary).toList(),
-            remoteSegments);
+            remoteSegments,
+            appendTimes.marks());
     return new CapturedLog(
         this,
         checkpoint,

@@ -110,19 +110,20 @@ class AnyNodeTest {
 
   @Test
   void everyNodeListsTheSameProblemsAndAllDisks() {
-    long hourAgoMs = System.currentTimeMillis() - 3_600_000;
-    send("POST", "/events?topic=$", "{'value':1,'timestamp':" + hourAgoMs + "}").ok(201);
-    get("/events?topic=$&group=$&auto_commit=false&session_timeout_ms=600000");
+    send("POST", "/events?topic=$", "{'value':1}").ok(201);
+    send("POST", "/consumer", "{'topics':['$'],'group':'$','session_timeout_ms':1000}").ok(201);
     send("POST", "/queue", "{'name':'q$','topics':['$']}").ok(201);
     send("PATCH", "/queue/q$", "{'paused':true}").ok(200);
 
     for (int node : nodes.ids()) {
       Api api = nodes.api(node);
+      assertThat(api.get("/queue/q" + name).ok(200).get("oldest_at").isString()).isTrue();
       await()
           .untilAsserted(
               () ->
                   assertThat(api.get("/problems?name=" + name).ok(200).findValuesAsString("code"))
-                      .containsExactly("group_lagging"));
+                      .containsExactly("group_without_consumers"));
+      assertThat(api.get("/group/" + name).ok(200).get("lag_ms").asLong()).isPositive();
       await()
           .untilAsserted(
               () ->

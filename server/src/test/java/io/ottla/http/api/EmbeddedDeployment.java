@@ -147,6 +147,13 @@ final class EmbeddedDeployment implements AutoCloseable {
         config.security().authenticators().isOpen() ? Map.of() : namedFilters());
   }
 
+  /** Opens a deployment with the given clock. */
+  static EmbeddedDeployment open(Path dataDirectory, InstantSource clock) throws IOException {
+    Deployment deployment = TestDeployment.open(clock, dataDirectory).deployment();
+    return new EmbeddedDeployment(
+        deployment, TestHttpConfigs.loopback(), startServices(deployment, clock, Map.of()));
+  }
+
   /** Opens a deployment in safe mode. */
   static EmbeddedDeployment openInSafeMode(Path dataDirectory, BrokerSettings settings)
       throws IOException {

@@ -52,14 +52,9 @@ class ManyWebhooksTest {
   void aggregateShowsTheAgeAndTheLossOfAnEvent() {
     createWebhookWithTopic("paused");
     send("PATCH", "/webhook/paused", "{'paused':true}").ok(200);
-    long anHourAgoMs = System.currentTimeMillis() - 3_600_000;
-    send(
-            "POST",
-            "/events?topic=paused",
-            "{'key':'a','value':1,'timestamp':%s}".formatted(anHourAgoMs))
-        .ok(201);
+    send("POST", "/events?topic=paused", "{'key':'a','value':1}").ok(201);
     String expired = "outcome=\"expired\",queue=\"(other)\"";
-    assertThat(valueOf("ottla_queue_oldest_seconds", "(other)")).isGreaterThan(3000);
+    await().until(() -> valueOf("ottla_queue_oldest_seconds", "(other)") > 0);
     assertThat(valueOf("ottla_queue_outcomes_total", expired)).isZero();
 
     send("DELETE", "/topic/paused/events?force=true&partition=0&before=1", "").ok(200);

@@ -3,7 +3,6 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -66,35 +65,6 @@ class MetricsTest {
     assertThat(slowGroupLag()).isEqualTo(5);
     api.post("/offset", "{\"consumer_id\":" + consumer + "}").ok(200);
     assertThat(slowGroupLag()).isEqualTo(2);
-  }
-
-  @Test
-  void groupTimeLagIsAgeOfOldestUncommittedEvent() {
-    api.post("/topic", "{\"name\":\"aging\",\"partitions\":2}").ok(201);
-    long hourMs = Duration.ofHours(1).toMillis();
-    for (int hours = 3; hours > 0; hours--) {
-      long timeMs = System.currentTimeMillis() - hours * hourMs;
-      String event =
-          "{\"topic\":\"aging\",\"partition\":1,\"value\":1,\"timestamp\":" + timeMs + "}";
-      api.post("/events", event).ok(201);
-    }
-    String bodyPrefix = "{\"group\":\"late\",\"topic\":\"aging\",";
-    api.post("/offset", bodyPrefix + "\"offsets\":[{\"partition\":1,\"offset\":1}]}").ok(200);
-
-    assertThat(api.get("/offset?group=late&topic=aging").ok(200).findValues("lag_ms"))
-        .map(lag -> lag.asLong() / hourMs)
-        .containsExactly(0L, 2L);
-    assertThat(api.get("/group/late").ok(200).get("lag_ms").asLong() / hourMs).isEqualTo(2);
-    await().untilAsserted(() -> assertThat(lateGroupLagSeconds()).isBetween(7_200.0, 7_800.0));
-
-    api.post("/offset", bodyPrefix + "\"to\":\"latest\"}").ok(200);
-    assertThat(lateGroupLagSeconds()).isZero();
-  }
-
-  private double lateGroupLagSeconds() {
-    return MetricsPage.read(api)
-        .find("ottla_consumer_group_lag_seconds", "group", "late", "topic", "aging")
-        .orElse(-1.0);
   }
 
   private double slowGroupLag() {

@@ -5,12 +5,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.monitoring.ProblemScope;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
@@ -61,20 +61,9 @@ class ProblemsTest {
   }
 
   @Test
-  void laggingGroupStartsAtItsOldestUncommittedEvent() {
-    Instant published = Instant.now().minus(Duration.ofHours(1));
-    createLaggingGroup("clicks", published);
-
-    Instant since =
-        Instant.parse(api.get("/problems?name=clicks").ok(200).at("/problems/0/since").asString());
-
-    assertThat(since).isBetween(published.minusSeconds(60), published.plusSeconds(1));
-  }
-
-  @Test
   void callerSeesOnlyTheProblemsOfWhatItMayDescribe() {
     createQueueWithDeadLetter("secret");
-    createLaggingGroup("private", Instant.now().minus(Duration.ofHours(1)));
+    createLaggingGroup("private");
     post(
             "/incoming-webhook",
             "{'name':'hidden','topic':'secret','verification':'github','secret':'0123456789abcdef'}")
@@ -173,14 +162,15 @@ class ProblemsTest {
     post("/queue/" + name + "/ack", "{'reject':'" + job.get("lease").asString() + "'}").ok(200);
   }
 
-  private static void createLaggingGroup(String name, Instant published) {
+  private static void createLaggingGroup(String name) {
     post("/topic", "{'name':'%s','partitions':1}".formatted(name)).ok(201);
-    post("/events?topic=" + name, "{'value':1,'timestamp':" + published.toEpochMilli() + "}")
-        .ok(201);
+    post("/events?topic=" + name, "{'value':1}").ok(201);
     api.get(
             "/events?topic=%s&group=%s&auto_commit=false&session_timeout_ms=600000"
                 .formatted(name, name))
         .ok(200);
+    GuardedClock clock = server.deployment().clusters().getFirst().clock();
+    clock.catchUpTo(clock.millis() + Duration.ofMinutes(2).toMillis());
     awaitCodes("name=" + name, "group_lagging");
   }
 

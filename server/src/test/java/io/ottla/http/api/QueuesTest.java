@@ -172,10 +172,11 @@ class QueuesTest {
     assertThat(api.get(path).ok(200).get("oldest_at").isNull()).isTrue();
 
     publish("{'value':1,'delay_ms':100}");
+    JsonNode oldest =
+        await().until(() -> api.get(path).ok(200).get("oldest_at"), JsonNode::isString);
     long dueMs = take("'wait_ms':50000").at("/events/0/headers/ottla-due").asLong();
 
-    assertThat(Instant.parse(api.get(path).ok(200).get("oldest_at").asString()))
-        .isEqualTo(Instant.ofEpochMilli(dueMs));
+    assertThat(Instant.parse(oldest.asString())).isAfterOrEqualTo(Instant.ofEpochMilli(dueMs));
   }
 
   @Test

@@ -71,10 +71,24 @@ class ResponseJsonTest {
       new ConsumerMembership(7, "g \"ü\" \\ 😀", 3, List.of(LIKED_0, LIKED_1), List.of(LIKED_1));
   private static final PartitionProgress PROGRESS =
       new PartitionProgress(
-          "liked", 0, OptionalLong.of(5), OptionalLong.of(4), 9, 9, 5, OptionalLong.of(70));
+          "liked",
+          0,
+          OptionalLong.of(5),
+          OptionalLong.of(4),
+          9,
+          9,
+          OptionalLong.of(5),
+          OptionalLong.of(70));
   private static final PartitionProgress NO_PROGRESS =
       new PartitionProgress(
-          "liked", 1, OptionalLong.empty(), OptionalLong.empty(), 0, 0, 0, OptionalLong.of(0));
+          "liked",
+          1,
+          OptionalLong.empty(),
+          OptionalLong.empty(),
+          0,
+          0,
+          OptionalLong.of(0),
+          OptionalLong.of(0));
 
   private static String responseBody(RequestHandler handler) throws Exception {
     Request request =
@@ -446,7 +460,6 @@ class ResponseJsonTest {
             List.of(
                 new OwnedPartition(PROGRESS, OptionalLong.of(7), Optional.empty()),
                 new OwnedPartition(NO_PROGRESS, OptionalLong.empty(), Optional.empty())),
-            5,
             12);
 
     assertThat(json(GroupJson.of(group)))

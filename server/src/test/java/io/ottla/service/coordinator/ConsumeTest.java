@@ -160,7 +160,7 @@ class ConsumeTest {
             .getFirst();
     assertThat(progress.position()).hasValue(2);
     assertThat(progress.endOffset()).isEqualTo(2);
-    assertThat(progress.lag()).isZero();
+    assertThat(progress.lag()).hasValue(0);
   }
 
   @Test

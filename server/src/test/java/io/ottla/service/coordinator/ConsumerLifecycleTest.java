@@ -295,7 +295,7 @@ class ConsumerLifecycleTest {
         .extracting(OwnedPartition::owner)
         .containsOnly(OptionalLong.of(id));
     assertThat(description.partitions().getFirst().progress().committed()).hasValue(2);
-    assertThat(description.lag()).isEqualTo(1);
+    assertThat(description.lag()).hasValue(1);
     assertThat(description.offsetsPartition()).isZero();
     assertThat(fixture.describeGroups.list(Optional.of("c1"), GroupFilter.ALL))
         .contains(description.summary());

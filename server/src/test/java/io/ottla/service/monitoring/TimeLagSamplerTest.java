@@ -8,7 +8,6 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
 import io.ottla.platform.concurrent.IdleTracker;
-import io.ottla.platform.time.GuardedClock;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -29,13 +28,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 class TimeLagSamplerTest {
   private final AtomicLong nowMs = new AtomicLong(3_000);
-  private final GuardedClock clock = GuardedClock.start(new TestTime(nowMs::get), Optional.empty());
   private final IdleTracker tracker = new IdleTracker(Duration.ZERO);
   private final AtomicInteger lookups = new AtomicInteger();
 
   @Test
   void lagOfAnIdleClusterGrowsWithoutReads(@TempDir Path data) throws IOException {
-    try (var deployment = TestDeployment.open(data)) {
+    try (var deployment = TestDeployment.open(new TestTime(nowMs::get), data)) {
       ServingCluster cluster =
           intercept(ServingCluster.class, createLaggingGroup(deployment), this::filter);
       var sampler =
@@ -44,6 +42,7 @@ class TimeLagSamplerTest {
                   TopicResolver.class,
                   deployment.deployment(),
                   (method, result) -> method.equals("clusters") ? List.of(cluster) : result));
+      nowMs.addAndGet(2_000);
       sampler.sample();
       assertThat(sampler.lagMs(cluster, "g", "t")).hasValue(2_000);
       lookups.set(0);
@@ -66,11 +65,7 @@ class TimeLagSamplerTest {
     if (method.startsWith("dataGroup")) {
       lookups.incrementAndGet();
     }
-    return switch (method) {
-      case "clock" -> clock;
-      case "stateTracker" -> tracker;
-      default -> result;
-    };
+    return method.equals("stateTracker") ? tracker : result;
   }
 
   private static ServingCluster createLaggingGroup(TestDeployment deployment) {

@@ -100,6 +100,11 @@ public final class TestPartitionLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
+  public OptionalLong appendedByMs(UUID topicId, int partition, long offset) {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
   public OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset) {
     throw new UnsupportedOperationException();
   }

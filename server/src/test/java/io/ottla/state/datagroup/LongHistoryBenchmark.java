@@ -170,7 +170,8 @@ class LongHistoryBenchmark {
     return new PartitionCheckpoint(
         partition.metadata(),
         partition.config(),
-        new LogCheckpoint(0, SEGMENTS, segments, log.epochs(), List.of(), List.of(), objects),
+        new LogCheckpoint(
+            0, SEGMENTS, segments, log.epochs(), List.of(), List.of(), objects, List.of()),
         partition.producers(),
         partition.kafkaProducers(),
         partition.ids());

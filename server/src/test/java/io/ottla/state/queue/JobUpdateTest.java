@@ -191,7 +191,7 @@ class JobUpdateTest {
 
     queue.advance(10);
 
-    assertThat(queue.query(QueueView::oldestDueOffsets)).containsExactly(due);
+    assertThat(queue.query(QueueView::longestWaiting)).map(WaitingJobs::first).containsExactly(due);
   }
 
   @Test

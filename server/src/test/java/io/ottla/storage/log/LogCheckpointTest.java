@@ -33,6 +33,7 @@ class LogCheckpointTest {
           + "0000000000000024"
           + "0000000000000004"
           + "0000000000000006";
+  private static final String APPEND_TIMES = "00000001" + "000000000000000a" + "00000000000003e8";
   private static final String NO_REMOTE_SEGMENTS = "00000000";
   private static final List<EpochStart> EPOCH_LIST = List.of(new EpochStart(5, 3));
 
@@ -40,7 +41,7 @@ class LogCheckpointTest {
   void encodesSegmentsEpochsAndTransactions() throws IOException {
     String hex =
         (OFFSETS_AND_SEGMENT_COUNT + SEGMENT)
-            + (EPOCHS + OPEN + ABORT_INDEXES + NO_REMOTE_SEGMENTS);
+            + (EPOCHS + OPEN + ABORT_INDEXES + NO_REMOTE_SEGMENTS + APPEND_TIMES);
     LogCheckpoint checkpoint =
         new LogCheckpoint(
             3,
@@ -49,7 +50,8 @@ class LogCheckpointTest {
             EPOCH_LIST,
             List.of(new TransactionRange(9, 16, TransactionRange.OPEN)),
             List.of(new AbortIndexSummary(2, 36, 4, 6)),
-            Map.of());
+            Map.of(),
+            List.of(new AppendTimes.Mark(10, 1000)));
 
     assertThat(HexFormat.of().formatHex(CODEC.encode(checkpoint))).isEqualTo(hex);
     assertThat(read(hex)).isEqualTo(checkpoint);
@@ -58,7 +60,7 @@ class LogCheckpointTest {
   @Test
   void rejectsTruncatedAndInconsistentBytes() {
     String start = OFFSETS_AND_SEGMENT_COUNT + SEGMENT + EPOCHS;
-    String end = ABORT_INDEXES + NO_REMOTE_SEGMENTS;
+    String end = ABORT_INDEXES + NO_REMOTE_SEGMENTS + APPEND_TIMES;
 
     for (String hex :
         List.of(

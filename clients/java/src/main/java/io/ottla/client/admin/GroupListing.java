@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param state the state, such as {@code stable} or {@code empty}
  * @param generation the generation, which increases whenever the assignment changes
  * @param activeMembers the number of active members
- * @param lag the number of uncommitted events in all its topics; null if a partition is unavailable
+ * @param lag the number of uncommitted events in all its topics; null if unknown
  * @param json the JSON returned by the server
  */
 @Experimental

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param topicId the topic id
  * @param sizeBytes the size of one replica of each partition; null if a partition is unavailable
- * @param lag the lag of its slowest consumer group, in events; null if it has no group
+ * @param lag the lag of its slowest consumer group, in events; null if none is known
  */
 @Experimental
 public record TopicTotals(String topicId, @Nullable Long sizeBytes, @Nullable Long lag) {

@@ -156,7 +156,8 @@ final class SnapshotFiles {
         log.epochs(),
         log.openTransactions(),
         isIncluded ? log.abortIndexes() : List.of(),
-        offloaded);
+        offloaded,
+        log.appendTimes());
   }
 
   private void noteLost(PartitionMetadata log, List<SegmentSalvage.Part> parts) {

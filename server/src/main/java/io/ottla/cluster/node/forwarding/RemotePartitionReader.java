@@ -2,6 +2,7 @@ package io.ottla.cluster.node.forwarding;
 
 import io.ottla.cluster.api.LeaderCallException;
 import io.ottla.cluster.api.LeaderQuery;
+import io.ottla.cluster.api.LeaderQuery.AppendTime;
 import io.ottla.cluster.api.LeaderQuery.CorruptRangeAt;
 import io.ottla.cluster.api.LeaderQuery.FirstTimestamp;
 import io.ottla.cluster.api.LeaderQuery.Histogram;
@@ -364,5 +365,10 @@ final class RemotePartitionReader implements PartitionReader {
   public OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset)
       throws IOException {
     return query(new FirstTimestamp(new PartitionId(topicId, partition), fromOffset));
+  }
+
+  @Override
+  public OptionalLong appendedByMs(UUID topicId, int partition, long offset) throws IOException {
+    return query(new AppendTime(new PartitionId(topicId, partition), offset));
   }
 }

@@ -106,7 +106,7 @@ public enum Metric {
   QUEUE_OLDEST(
       GAUGE,
       "ottla_queue_oldest_seconds",
-      "[stable] Approximate time since the oldest unfinished event became due.",
+      "[stable] Longest time for which a job has been due and not in flight, or 0.",
       "cluster",
       "queue"),
   QUEUE_STALLED(
@@ -312,7 +312,7 @@ public enum Metric {
   LAG_TIME(
       GAUGE,
       "ottla_consumer_group_lag_seconds",
-      "[stable] Age of the oldest event in the topic that the consumer group has not committed.",
+      "[stable] Longest time for which a stored event has awaited the consumer group's commit.",
       "cluster",
       "group",
       "topic"),

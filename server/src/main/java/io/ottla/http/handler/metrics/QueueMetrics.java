@@ -84,7 +84,7 @@ final class QueueMetrics {
       String name = queue.queue().name();
       addGauges(queue, name, counts.get());
       addOutcomes(name, QueueOutcomeTotals.outcomesOf(counts.get()));
-      addAge(name, queue.oldestPendingTime());
+      addAge(name, List.of(queue));
     }
   }
 
@@ -102,7 +102,7 @@ final class QueueMetrics {
     }
     addOutcomes(Scrape.OTHER, totals.update(version, countsById));
     if (!queues.isEmpty()) {
-      addAge(Scrape.OTHER, ServedQueue.oldestPendingTimeOf(ServedQueue.batched(unfinished)));
+      addAge(Scrape.OTHER, ServedQueue.batched(unfinished));
     }
   }
 
@@ -142,9 +142,12 @@ final class QueueMetrics {
             scrape.add(Metric.QUEUE_OUTCOMES, count, cluster.name(), label, outcome));
   }
 
-  private void addAge(String label, Optional<Instant> oldest) {
+  /** Adds nothing if the age is unknown. */
+  private void addAge(String label, List<ServedQueue> queues) {
     Instant now = cluster.clock().wallClock().instant();
-    long ageSeconds = oldest.map(time -> time.until(now).toSeconds()).orElse(0L);
-    scrape.add(Metric.QUEUE_OLDEST, Math.max(0, ageSeconds), cluster.name(), label);
+    ServiceResult.of(() -> ServedQueue.oldestPendingTimeOf(queues).orElse(now))
+        .toOptional()
+        .map(oldest -> Math.max(0, oldest.until(now).toSeconds()))
+        .ifPresent(seconds -> scrape.add(Metric.QUEUE_OLDEST, seconds, cluster.name(), label));
   }
 }

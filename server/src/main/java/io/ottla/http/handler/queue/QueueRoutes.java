@@ -166,7 +166,7 @@ public final class QueueRoutes {
           counts.scanOrNone().filtered(),
           counts.scanOrNone().filterErrors(),
           counts.stalledPartitions() > 0,
-          queue.oldestPendingTime());
+          queue.awaitLeaders(ServedQueue::oldestPendingTime));
     }
   }
 

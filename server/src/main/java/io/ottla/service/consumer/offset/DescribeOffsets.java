@@ -9,6 +9,7 @@ import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.api.TopicsSnapshot;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.time.GuardedClock;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
@@ -18,6 +19,7 @@ import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
@@ -195,7 +197,14 @@ public final class DescribeOffsets {
               .map(c -> OptionalLong.of(bounds.validatedOffset(partition, c)))
               .orElse(OptionalLong.empty());
       progress.add(
-          progress(bounds, topic.get(), partition, offsets.get(), entry.getValue(), offset));
+          progress(
+              bounds,
+              positions.group(),
+              topic.get(),
+              partition,
+              offsets.get(),
+              entry.getValue(),
+              offset));
     }
     progress.sort(
         Comparator.comparing(PartitionProgress::topic)
@@ -205,12 +214,17 @@ public final class DescribeOffsets {
 
   private static PartitionProgress progress(
       LeaderOffsets leaders,
+      Group group,
       Topic topic,
       TopicPartition partition,
       LogOffsets offsets,
       OptionalLong position,
       OptionalLong committed) {
     long lagStartOffset = Math.max(committed.orElse(0), offsets.logStartOffset());
+    OptionalLong lag =
+        committed.isPresent() || offsets.lag(0) == 0 || group.startsAtBeginning()
+            ? OptionalLong.of(offsets.lag(lagStartOffset))
+            : OptionalLong.empty();
     return new PartitionProgress(
         topic.name(),
         partition.partition(),
@@ -218,30 +232,26 @@ public final class DescribeOffsets {
         committed,
         offsets.logEndOffset(),
         offsets.lastStableOffset(),
-        offsets.lag(lagStartOffset),
-        lagStartOffset < offsets.lastStableOffset()
-            ? ageMs(leaders, partition, lagStartOffset)
-            : OptionalLong.of(0));
+        lag,
+        lag.orElse(0) > 0 ? waitMs(leaders, group, partition, lagStartOffset) : lag);
   }
 
-  /**
-   * Returns the approximate age of the first event at or after an offset, or empty if it cannot be
-   * read.
-   */
-  private static OptionalLong ageMs(LeaderOffsets leaders, TopicPartition partition, long offset) {
+  /** Returns how long an event has waited for a group, or empty if its leader cannot be asked. */
+  private static OptionalLong waitMs(
+      LeaderOffsets leaders, Group group, TopicPartition partition, long offset) {
     Optional<PartitionReader> reader = reader(leaders, partition);
     if (reader.isEmpty()) {
       return OptionalLong.empty();
     }
+    GuardedClock clock = leaders.cluster().clock();
+    long createdAtMs = group.header().map(GroupHeader::createdAtMs).orElse(Long.MIN_VALUE);
     try {
-      return reader
-          .get()
-          .firstTimestampMs(partition.topicId(), partition.partition(), offset)
-          .stream()
-          .map(timestampMs -> Math.max(0, leaders.cluster().clock().wallMs() - timestampMs))
+      return reader.get().appendedByMs(partition.topicId(), partition.partition(), offset).stream()
+          .map(appendedMs -> clock.ageOriginMs(Math.max(appendedMs, createdAtMs)))
+          .map(sinceMs -> Math.max(0, clock.millis() - sinceMs))
           .findAny();
     } catch (IOException e) {
-      return OptionalLong.empty(); // broker shutdown or disk failure
+      return OptionalLong.empty();
     }
   }
 

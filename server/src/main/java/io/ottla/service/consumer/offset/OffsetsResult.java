@@ -13,9 +13,10 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
    * @param endOffset the log end offset
    * @param lastStableOffset the exclusive end of the readable events
    * @param lag the last stable offset minus the committed offset. The log start offset is used
-   *     instead of a committed offset that is missing or below it
-   * @param lagMs the age of the oldest uncommitted event, based on the first timestamp of its
-   *     batch; 0 if there is no lag, and empty if the event cannot be read
+   *     instead of a committed offset that is missing or below it. Empty if there are events, and
+   *     it is unknown where the group starts
+   * @param lagMs the time since the oldest uncommitted event was stored, or since the group was
+   *     created if that is later; 0 if there is no lag, and empty if it is unknown
    */
   public record PartitionProgress(
       String topic,
@@ -24,6 +25,6 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
       OptionalLong committed,
       long endOffset,
       long lastStableOffset,
-      long lag,
+      OptionalLong lag,
       OptionalLong lagMs) {}
 }

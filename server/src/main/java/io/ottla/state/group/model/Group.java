@@ -113,6 +113,14 @@ public record Group(
   }
 
   /**
+   * Returns whether the group is known to read a partition without a commit from its beginning. An
+   * HTTP consumer commits any other start, whereas a Kafka consumer does not tell where it starts.
+   */
+  public boolean startsAtBeginning() {
+    return header.filter(present -> present.protocol().equals(GroupHeader.OTTLA)).isPresent();
+  }
+
+  /**
    * Returns whether the group has members, and all of them subscribe only to other topics. Inactive
    * members count, so that a crashed consumer does not hide its lag. An empty subscription may be
    * one that the server cannot parse, and so may include any topic.

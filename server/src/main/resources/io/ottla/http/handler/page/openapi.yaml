@@ -2529,8 +2529,8 @@ paths:
                         lag_ms:
                           x-stability: internal
                           description: |
-                            With `view=summary`: the age of the oldest uncommitted event in milliseconds, sampled about every ten seconds;
-                            `null` before the first sample
+                            With `view=summary`: how long the oldest uncommitted event has waited, in milliseconds, sampled about every ten
+                            seconds; `null` if unknown
                           type: [integer, 'null']
                           format: int64
                         recent_lags:
@@ -7701,6 +7701,12 @@ components:
         The exclusive end of the readable events: the first offset of the earliest open Kafka transaction, or `end_offset` if none is open
       type: integer
       format: int64
+    Lag:
+      description: |
+        The number of offsets between the committed offset and the last stable offset. If a partition has events and no commit, it counts
+        from the beginning if the group is known to start there. Otherwise it is `null`, as for Kafka consumers.
+      type: [integer, 'null']
+      format: int64
     Progress:
       type: object
       required: [topic, partition, position, committed, end_offset, last_stable_offset, lag, lag_ms]
@@ -7711,9 +7717,9 @@ components:
         committed: {description: 'The committed offset; `null` if there is none', type: [integer, 'null'], format: int64}
         end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
         last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
-        lag: {description: The number of offsets between the committed offset and the last stable offset, type: integer, format: int64}
+        lag: {$ref: '#/components/schemas/Lag'}
         lag_ms:
-          description: 'The age of the oldest uncommitted event, in milliseconds; `null` if unknown'
+          description: 'How long the oldest uncommitted event has waited, in milliseconds; `null` if unknown'
           type: [integer, 'null']
           format: int64
 
@@ -7775,9 +7781,9 @@ components:
               committed: {description: 'The committed offset; `null` if there is none', type: [integer, 'null'], format: int64}
               end_offset: {description: The offset of the next event to be appended to the partition, type: integer, format: int64}
               last_stable_offset: {$ref: '#/components/schemas/LastStableOffset'}
-              lag: {description: The number of offsets between the committed offset and the last stable offset, type: integer, format: int64}
+              lag: {$ref: '#/components/schemas/Lag'}
               lag_ms:
-                description: 'The age of the oldest uncommitted event, in milliseconds; `null` if unknown'
+                description: 'How long the oldest uncommitted event has waited, in milliseconds; `null` if unknown'
                 type: [integer, 'null']
                 format: int64
               failure:
@@ -7791,8 +7797,8 @@ components:
                   count: {description: The number of reports, type: integer, format: int64}
                   first_at: {type: string, format: date-time}
                   last_at: {type: string, format: date-time}
-        lag: {description: 'The total lag of all partitions, in events', type: integer, format: int64}
-        lag_ms: {description: The maximum `lag_ms` of all partitions; `null` if any is unknown, type: [integer, 'null'], format: int64}
+        lag: {description: 'The sum of the known lags, in events; `null` if none is known', type: [integer, 'null'], format: int64}
+        lag_ms: {description: The maximum `lag_ms` of the partitions with a `lag`; `null` if unknown, type: [integer, 'null'], format: int64}
         offsets_topic: {description: The internal topic that stores the group's committed offsets, type: string}
         offsets_partition: {type: integer}
 
@@ -8163,7 +8169,7 @@ components:
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
-        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
+        oldest_at: {description: When the longest waiting job was stored or made due; `null` if none waits, type: [string, 'null'], format: date-time}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
         last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
@@ -8201,7 +8207,7 @@ components:
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
-        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
+        oldest_at: {description: When the longest waiting job was stored or made due; `null` if none waits, type: [string, 'null'], format: date-time}
 
     QueueFilter:
       description: |
@@ -8645,7 +8651,7 @@ components:
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
         stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
-        oldest_at: {description: Approximately when the oldest unfinished event became due, type: [string, 'null'], format: date-time}
+        oldest_at: {description: When the longest waiting job was stored or made due; `null` if none waits, type: [string, 'null'], format: date-time}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
         last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}

@@ -3,6 +3,7 @@ package io.ottla.kafka.handler.group;
 import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.ottla.kafka.server.KafkaClients;
 import io.ottla.platform.result.ErrorCode;
@@ -10,10 +11,12 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.consumer.ConsumerMembership;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
+import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.OffsetsRequest;
+import io.ottla.service.monitoring.ProblemScope;
 import io.ottla.state.group.ConsumerMetadata;
 import io.ottla.state.group.ConsumerRequest;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
@@ -30,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -267,9 +271,50 @@ class JavaConsumerGroupTest {
             .partitions()
             .getFirst();
     assertThat(progress.committed()).isEmpty();
-    assertThat(progress.lag()).isEqualTo(EVENTS_PER_PARTITION);
+    assertThat(progress.lag()).isEmpty();
     offsets.deleteOffsets(fixture.cluster(), "negative", List.of(partition));
     assertThat(offsets.fetch(fixture.cluster(), "negative")).isEmpty();
+  }
+
+  @Test
+  void partitionWithoutACommitHasAnUnknownLagAndDoesNotHideThatOfAnother() {
+    try (var consumer =
+        consumer("new", Map.of(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "latest"))) {
+      consumer.subscribe(List.of("t"));
+      await()
+          .pollInSameThread()
+          .until(() -> consumer.poll(POLL_TIMEOUT).isEmpty() && !consumer.assignment().isEmpty());
+      assertThat(lagOf("new")).isEmpty();
+      var problems = new ProblemScope(Optional.empty(), Optional.empty(), Optional.of("new"));
+      assertThat(
+              fixture
+                  .services
+                  .describeProblems(Permissions.ALL)
+                  .list(problems, List.of())
+                  .problems())
+          .isEmpty();
+
+      consumer.commitSync(Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(40)));
+
+      assertThat(lagOf("new")).hasValue(EVENTS_PER_PARTITION - 40);
+    }
+  }
+
+  private static OptionalLong lagOf(String name) {
+    OptionalLong listed =
+        fixture
+            .services
+            .summarizeGroups(Permissions.ALL)
+            .list(Optional.empty(), GroupFilter.ALL, Optional.empty())
+            .stream()
+            .filter(group -> group.summary().group().equals(name))
+            .findAny()
+            .orElseThrow()
+            .lag();
+    assertThat(
+            fixture.services.describeGroups(Permissions.ALL).describe(Optional.empty(), name).lag())
+        .isEqualTo(listed);
+    return listed;
   }
 
   @Test
