@@ -285,6 +285,13 @@ public final class ClusterCreator {
     return Precedence.after(existing, name);
   }
 
+  /** Rejects a cluster that {@link #create} would reject at present, and creates nothing. */
+  void check(ClusterSpec spec) {
+    mode.validateBrokerCount(spec.brokers());
+    provisioner.checkNoBackup(spec, deployment.snapshot());
+    checkConflicts(spec);
+  }
+
   private void checkConflicts(ClusterSpec spec) {
     ClusterList existing = deployment.snapshot();
     if (existing.find(spec.name()).isPresent()) {

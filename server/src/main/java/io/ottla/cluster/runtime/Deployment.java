@@ -203,6 +203,11 @@ public final class Deployment implements TopicResolver, AutoCloseable {
     return creator.create(spec);
   }
 
+  /** Rejects a cluster that {@link #createCluster} would reject, and creates nothing. */
+  public void checkNewCluster(ClusterSpec spec) {
+    creator.check(spec);
+  }
+
   /** Returns the creator of clusters from backups. */
   public ClusterRestorer restorer() {
     return restorer;

@@ -65,10 +65,25 @@ public final class Clusters {
   public Cluster create(NewCluster request, OptionalInt originalNumber) {
     var audit =
         AuditedOperation.begin(OperationType.CLUSTER_CREATE, request.name()).in(request.name());
-    return audit.call(() -> create(request, originalNumber, audit));
+    return audit.call(
+        () -> {
+          ClusterSpec spec = specOf(request, originalNumber);
+          audit
+              .with("num_brokers", spec.brokers())
+              .with("log_directory", spec.logDirectory())
+              .with("partitions", spec.partitions())
+              .with("retention_hours", spec.retentionHours())
+              .with("kafka_port", request.kafkaPort());
+          return deployment.createCluster(spec);
+        });
   }
 
-  private Cluster create(NewCluster request, OptionalInt originalNumber, AuditedOperation audit) {
+  /** Rejects a cluster that could not be created at present, and creates nothing. */
+  public void check(NewCluster request, OptionalInt originalNumber) {
+    deployment.checkNewCluster(specOf(request, originalNumber));
+  }
+
+  private ClusterSpec specOf(NewCluster request, OptionalInt originalNumber) {
     int brokers = request.numBrokers().orElse(deployment.defaultBrokers());
     int maxPartitions = deployment.settings().maxTopicPartitions();
     int partitions = request.partitions().orElse(deployment.defaultPartitions());
@@ -84,21 +99,14 @@ public final class Clusters {
     TopicRules.validateRetention(retentionHours);
     String logDirectory =
         request.logDirectory().map(LogDirectories::normalize).orElse(request.name());
-    audit
-        .with("num_brokers", brokers)
-        .with("log_directory", logDirectory)
-        .with("partitions", partitions)
-        .with("retention_hours", retentionHours)
-        .with("kafka_port", request.kafkaPort());
-    return deployment.createCluster(
-        new ClusterSpec(
-            request.name(),
-            brokers,
-            logDirectory,
-            partitions,
-            retentionHours,
-            originalNumber,
-            request.kafkaPort()));
+    return new ClusterSpec(
+        request.name(),
+        brokers,
+        logDirectory,
+        partitions,
+        retentionHours,
+        originalNumber,
+        request.kafkaPort());
   }
 
   /**

@@ -66,6 +66,21 @@ class UndoLossTest {
   }
 
   @Test
+  void dryRunRejectsATargetClusterThatCannotBeCreated() {
+    String other = "{'name':'inner','num_brokers':1,'log_directory':'outer'}";
+    api.post("/cluster", json(other)).ok(201);
+
+    for (String into : List.of("Bad Name", "outer")) {
+      String body = json("{'cluster':'c1','topics':['$'],'into':'%s'}".formatted(into));
+      var dryRun = api.restore("dry_run=true", body);
+      var real = api.restore(body);
+      assertThat(dryRun.status()).as(into).isEqualTo(real.status()).isGreaterThanOrEqualTo(400);
+      assertThat(dryRun.json().get("detail")).isEqualTo(real.json().get("detail"));
+    }
+    api.delete("/cluster/inner").ok(204);
+  }
+
+  @Test
   void healthyBackupHasEverythingThatWasAcknowledgedBeforeTheDeletion() {
     publish(5);
     accept(2);

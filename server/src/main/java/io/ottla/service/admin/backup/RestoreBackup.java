@@ -32,6 +32,7 @@ import io.ottla.service.queue.QueueLosses;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.bucket.BucketUrl;
@@ -364,9 +365,11 @@ public final class RestoreBackup {
       backup.repeatErasures(topics, request.newName(), history.latestErasures(point), progress);
       boolean isDryRun = progress.record().isDryRun();
       Optional<Cluster> target = findCluster(clusterName);
+      if (target.isEmpty()) {
+        target = createCluster(clusterName, backup, isDryRun);
+      }
       if (!isDryRun) {
-        target = Optional.of(target.orElseGet(() -> createCluster(clusterName, backup)));
-        skipIdsIfEmpty(target.get(), point);
+        skipIdsIfEmpty(target.orElseThrow(), point);
       }
       if (target.isPresent()) {
         deployment
@@ -408,6 +411,9 @@ public final class RestoreBackup {
   }
 
   private void requireUnreservedName(String name) {
+    if (!Names.isClusterName(name)) {
+      throw ServiceException.invalid("into", "into must match " + Names.CLUSTER_REGEX);
+    }
     try {
       deployment
           .settings()
@@ -551,7 +557,7 @@ public final class RestoreBackup {
     return Optional.of(cluster);
   }
 
-  private Cluster createCluster(String name, ReplayedCluster backup) {
+  private Optional<Cluster> createCluster(String name, ReplayedCluster backup, boolean isDryRun) {
     ClusterIdentity source = backup.view().identity().orElseThrow();
     var settings =
         new Clusters.NewCluster(
@@ -561,6 +567,11 @@ public final class RestoreBackup {
             OptionalInt.of(source.defaultPartitions()),
             OptionalDouble.of(source.retentionHours()),
             OptionalInt.empty());
-    return new Clusters(deployment).create(settings, OptionalInt.of(source.number()));
+    var clusters = new Clusters(deployment);
+    if (isDryRun) {
+      clusters.check(settings, OptionalInt.of(source.number()));
+      return Optional.empty();
+    }
+    return Optional.of(clusters.create(settings, OptionalInt.of(source.number())));
   }
 }
