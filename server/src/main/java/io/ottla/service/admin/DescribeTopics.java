@@ -96,8 +96,7 @@ public final class DescribeTopics {
     var query = new LeaderQuery.ShortestIdWindow(topic.id(), nowMs);
     long shortestMs = topic.maxIdWindowMs(nowMs);
     for (int group : Set.copyOf(topic.groupOfPartition())) {
-      Optional<Long> windowMs =
-          ServiceResult.of(() -> cluster.dataGroup(group).queryLeader(query)).toOptional();
+      Optional<Long> windowMs = cluster.dataGroup(group).tryQueryLeader(query);
       if (windowMs.isEmpty()) {
         return OptionalLong.empty();
       }

@@ -4,7 +4,6 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.Deployment;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.state.datagroup.LeaderReplica;
 import io.ottla.state.limit.StateKind;
@@ -63,8 +62,7 @@ public final class DescribeLimits {
     List<GroupUsage> report = new ArrayList<>(metadataUsage(view));
     List<Integer> unavailable = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
-      Optional<List<StateUsage>> response =
-          ServiceResult.of(() -> group.queryLeader(new LeaderQuery.ReportUsage())).toOptional();
+      Optional<List<StateUsage>> response = group.tryQueryLeader(new LeaderQuery.ReportUsage());
       if (response.isEmpty()) {
         unavailable.add(group.number());
       }

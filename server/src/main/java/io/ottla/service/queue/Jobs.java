@@ -298,10 +298,11 @@ public final class Jobs {
     } catch (ServiceException e) {
       boolean isUnreadable =
           e.code() == ErrorCode.BUCKET_UNAVAILABLE || e.code() == ErrorCode.DAMAGED_RECORD;
-      if (isUnreadable && selector instanceof ByPosition positions && positions.size() == 1) {
-        return cancelUnreadable(positions.in(queue).getFirst());
+      if (!isUnreadable || !(selector instanceof ByPosition positions) || positions.size() != 1) {
+        throw e;
       }
-      throw e;
+      // A single position identifies the job without its event.
+      return cancelUnreadable(positions.in(queue).getFirst());
     }
     return beginAudit(OperationType.JOB_CANCEL, positionsOf(found))
         .call(() -> setDueTime(found, found.jobs(), QueueState.NEVER));
@@ -311,8 +312,9 @@ public final class Jobs {
     return beginAudit(OperationType.JOB_CANCEL, List.of(job))
         .call(
             () -> {
-              if (!changeOne(job, new ChangeJob(job.offset(), QueueState.NEVER, -1))) {
-                throw notFound();
+              Change change = changeOne(job, new ChangeJob(job.offset(), QueueState.NEVER, -1));
+              if (change != Change.CHANGED) {
+                throw change == Change.GONE ? notFound() : notWaiting(change);
               }
               return changesOf(List.of(job), 0, List.of());
             });
@@ -411,47 +413,63 @@ public final class Jobs {
    */
   private JobChanges setDueTime(Selection found, List<Job> jobs, long dueMs) {
     List<Position> changed = new ArrayList<>();
-    ServiceException failure = null;
-    for (Job job : jobs) {
-      var position = Position.of(job);
-      long publishedDueMs = DueTime.of(job.event().record().headers());
-      try {
-        if (changeOne(position, new ChangeJob(position.offset(), dueMs, publishedDueMs))) {
-          changed.add(position);
-        }
-      } catch (ServiceException e) {
-        failure = e;
-        if (e.code() != ErrorCode.JOB_NOT_WAITING) {
-          break;
+    List<Change> refused = new ArrayList<>();
+    try {
+      for (Job job : jobs) {
+        var position = Position.of(job);
+        long publishedDueMs = DueTime.of(job.event().record().headers());
+        Change change =
+            changeOne(position, new ChangeJob(position.offset(), dueMs, publishedDueMs));
+        switch (change) {
+          case CHANGED -> changed.add(position);
+          case IN_FLIGHT, EXHAUSTED -> refused.add(change);
+          case GONE -> {}
         }
       }
+      if (!refused.isEmpty()) {
+        throw notWaiting(refused.getLast());
+      }
+    } catch (ServiceException e) {
+      throw changed.isEmpty()
+          ? e
+          : e.error().withContext("only some of the selected jobs were changed").exception();
     }
     if (changed.isEmpty()) {
-      throw failure != null ? failure : found.notFound();
-    }
-    if (failure != null) {
-      throw failure.error().withContext("only some of the selected jobs were changed").exception();
+      throw found.notFound();
     }
     return found.toChanges(changed);
   }
 
-  /** Returns false if the job has finished, or was cancelled before a rescheduling. */
-  private boolean changeOne(Position job, ChangeJob command) {
+  /** What became of a command that cancels or reschedules one job. */
+  private enum Change {
+    CHANGED,
+    /** The job has finished, or was cancelled before a rescheduling. */
+    GONE,
+    IN_FLIGHT,
+    EXHAUSTED
+  }
+
+  private Change changeOne(Position job, ChangeJob command) {
     QueuePartition partition = job.partition();
     if (partition.changeJob(command).isChanged()) {
-      return true;
+      return Change.CHANGED;
     }
     var matcher = new JobMatcher(partition.cluster());
     return switch (read(partition, matcher, reader -> reader.stateAt(job.offset()))) {
-      case CANCELLED -> command.isCancellation();
-      case FINISHED -> false;
-      case DEAD -> throw exhausted();
+      case CANCELLED -> command.isCancellation() ? Change.CHANGED : Change.GONE;
+      case FINISHED -> Change.GONE;
+      case DEAD -> Change.EXHAUSTED;
       // A job that is waiting now was in flight when the command was applied.
-      case IN_FLIGHT, READY, SCHEDULED, RETRYING, BLOCKED, UNSCANNED ->
-          throw new ServiceException(
-              ErrorCode.JOB_NOT_WAITING,
-              "a worker is processing the job; try again when that attempt has ended");
+      case IN_FLIGHT, READY, SCHEDULED, RETRYING, BLOCKED, UNSCANNED -> Change.IN_FLIGHT;
     };
+  }
+
+  private static ServiceException notWaiting(Change change) {
+    return change == Change.EXHAUSTED
+        ? exhausted()
+        : new ServiceException(
+            ErrorCode.JOB_NOT_WAITING,
+            "a worker is processing the job; try again when that attempt has ended");
   }
 
   private static ServiceException exhausted() {

@@ -7,7 +7,6 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.state.transaction.TransactionalId;
 import java.time.Instant;
@@ -67,11 +66,7 @@ public record DescribeTransactions(TopicResolver resolver) {
   public List<TransactionDescription> listAvailable(ServingCluster cluster) {
     List<TransactionReport> reports =
         cluster.dataGroups().stream()
-            .flatMap(
-                group ->
-                    ServiceResult.of(() -> group.queryLeader(new ReportTransactions(false)))
-                        .toOptional()
-                        .stream())
+            .flatMap(group -> group.tryQueryLeader(new ReportTransactions(false)).stream())
             .toList();
     return describe(cluster, reports);
   }

@@ -5,7 +5,6 @@ import io.ottla.cluster.api.LeaderQuery.ListUnfinishedTransactions;
 import io.ottla.cluster.api.LeaderQuery.TransactionKey;
 import io.ottla.cluster.api.LeaderQuery.UnfinishedTransactions;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.platform.result.ServiceResult;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
@@ -66,7 +65,7 @@ record OrphanedTransactions(ServingCluster cluster) {
   }
 
   private static Optional<UnfinishedTransactions> query(DataGroup group) {
-    return ServiceResult.of(() -> group.queryLeader(new ListUnfinishedTransactions())).toOptional();
+    return group.tryQueryLeader(new ListUnfinishedTransactions());
   }
 
   /** Makes two passes, because the parent of a split may forward a part that it has received. */
