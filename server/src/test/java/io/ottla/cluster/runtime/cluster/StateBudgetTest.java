@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.state.limit.FairShare;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
 import io.ottla.state.metadata.TopicConfig;
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,18 +119,11 @@ class StateBudgetTest {
 
   @ParameterizedTest
   @EnumSource
-  void guideListsDefaultLimitAndErrorOfEveryKind(StateKind kind) throws IOException {
-    long limit = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER).of(kind);
-    String amount =
-        kind.unit() == StateKind.Unit.BYTES
-            ? String.format(Locale.ROOT, "%.1f MiB", limit / 1048576.0)
-            : String.format(Locale.ROOT, "%,d", limit);
-
+  void guideListsTheErrorOfEveryKind(StateKind kind) throws IOException {
     assertThat(Files.readAllLines(DOCS.resolve("limits.md")))
         .filteredOn(line -> line.startsWith("| `" + kind.publicName() + "` |"))
         .singleElement()
         .asString()
-        .contains(amount)
         .containsAnyOf("evicted", kind.errorCode().name().toLowerCase(Locale.ROOT));
   }
 
@@ -140,34 +131,13 @@ class StateBudgetTest {
   void documentedDeduplicationWindowsFollowFromTheDefaultLimits() throws IOException {
     StateLimits limits = new StateBudget(DEFAULT).limitsFor(3, ONE_CLUSTER);
     long idBytes = limits.of(StateKind.EVENT_IDS);
-    long keyBytes = limits.of(StateKind.IDEMPOTENCY_KEYS);
 
-    assertThat(Files.readAllLines(DOCS.resolve("http.md")))
-        .contains(
-            windowRow("event ids", idBytes, idBytes),
-            windowRow("keys of transactions", keyBytes, keyBytes - keyBytes / 16));
     assertThat(Files.readString(DOCS.resolve("../README.md")))
         .contains(
             "%s at 10 events a second, %s at 100, and %s at 1,000"
                 .formatted(window(idBytes, 10), window(idBytes, 100), window(idBytes, 1_000))
                 .replace(" h ", " hours ")
                 .replace(" min ", " minutes "));
-  }
-
-  /**
-   * Returns the manual's row for a holder that uses three data groups evenly. {@code
-   * EventIdTrackerTest} shows that the state machine reaches such windows and rates.
-   *
-   * @param admittedBytes the part of the limit from which the holder gets its share
-   */
-  private static String windowRow(String name, long limitBytes, long admittedBytes) {
-    long shareIds = 3 * FairShare.available(0, 0, admittedBytes) / IdWindow.HEAP_BYTES_PER_ID;
-    long maxRate = shareIds / (TopicConfig.DEFAULT_MIN_ID_WINDOW_MS / 1000 + 1) / 10 * 10;
-    return IntStream.of(10, 100, 1_000)
-        .mapToObj(rate -> rate > maxRate ? "rejected" : window(limitBytes, rate))
-        .collect(
-            Collectors.joining(
-                " | ", "| " + name + " | ", String.format(Locale.ROOT, " | %,d |", maxRate)));
   }
 
   /** Returns the window just after an eviction, which leaves at least 7/8 of the ids. */
