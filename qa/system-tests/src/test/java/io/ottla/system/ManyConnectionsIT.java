@@ -51,7 +51,7 @@ class ManyConnectionsIT {
   @Test
   void excessConnectionsWaitAndPublishingContinuesWithSmallHeap()
       throws IOException, InterruptedException {
-    int servedCount = publishAtConnectionLimit(1_000, List.of(), List.of("-Xmx108m"));
+    int servedCount = publishAtConnectionLimit(1_000, List.of(), List.of("-Xmx106m"));
 
     assertThat(servedCount).isBetween(250, 316);
   }
