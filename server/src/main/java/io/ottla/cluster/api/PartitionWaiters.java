@@ -31,6 +31,7 @@ public final class PartitionWaiters {
           .limit(PACER_COUNT)
           .toList();
   private volatile boolean isShutDown;
+  private volatile boolean isClosed;
 
   /**
    * Returns the pacer of a topic's long polls, which only a multi-node deployment needs. Few other
@@ -82,6 +83,14 @@ public final class PartitionWaiters {
     wakeAll();
   }
 
+  /**
+   * Wakes all waiters, and rejects their further waits, because the cluster has stopped for good.
+   */
+  public void close() {
+    isClosed = true;
+    wakeAll();
+  }
+
   /** The registration of one reader. Only one thread may wait on it, but any thread may wake it. */
   public final class Waiter implements AutoCloseable {
     private final List<PartitionId> partitions;
@@ -102,8 +111,12 @@ public final class PartitionWaiters {
      *
      * @return false on timeout
      * @throws InterruptedException if the thread is interrupted or the registry is shut down
+     * @throws ServiceException {@link ServingCluster#removedError} if it is closed
      */
     public boolean await(long timeoutNanos) throws InterruptedException {
+      if (isClosed && !isShutDown) {
+        throw ServingCluster.removedError().exception();
+      }
       boolean woken = !isShutDown && latch.await(timeoutNanos, TimeUnit.NANOSECONDS);
       if (isShutDown) {
         throw new InterruptedException("the server is shutting down");

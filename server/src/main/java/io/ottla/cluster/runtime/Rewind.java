@@ -1,5 +1,8 @@
 package io.ottla.cluster.runtime;
 
+import com.fasterxml.jackson.annotation.JsonTypeName;
+import io.ottla.cluster.api.PeerQueries;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.restore.OwnHistory;
@@ -21,9 +24,39 @@ import java.util.UUID;
 /**
  * The cluster that a restore replaces, which keeps running until the restore is committed.
  * Thread-safe.
+ *
+ * <p>Invariant: the restore point of the undo has every change that the cluster has acknowledged.
+ * It is written after all nodes with a broker have confirmed the fence, and the fence lasts until
+ * the cluster is deleted or the restore has failed.
  */
 record Rewind(Cluster cluster) {
   private static final Duration FLUSH_TIMEOUT = Duration.ofMinutes(1);
+
+  /** Below the timeout of a call between nodes. */
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(1);
+
+  /** Asks a node to confirm that it acknowledges no more changes of a cluster. */
+  @JsonTypeName("confirm_fence")
+  record ConfirmFence(UUID clusterId) implements PeerQueries.NodeCommand {
+    /** Blocks, and throws {@code NOT_READY} if the node cannot confirm that yet. */
+    PeerQueries.EmptyResponse execute(Deployment deployment) throws InterruptedException {
+      // Only the persisted view keeps the fence across a restart.
+      boolean isDurable =
+          deployment
+              .nodes()
+              .map(Nodes::quorum)
+              .map(
+                  quorum -> quorum.awaitCurrentView() && quorum.view().restores().fences(clusterId))
+              .orElse(true);
+      Optional<Cluster> local = deployment.snapshot().find(clusterId);
+      if (!isDurable
+          || (local.isPresent() && !local.get().writeFence().awaitPassed(PROPOSAL_TIMEOUT))) {
+        throw new ServiceException(
+            ErrorCode.NOT_READY, "the cluster's changes could not be stopped");
+      }
+      return new PeerQueries.EmptyResponse();
+    }
+  }
 
   /** Throws {@code DATA_LOSS_NOT_ALLOWED} if it is already known that no undo will be possible. */
   void requireReversible(RestoreOptions options) {
@@ -39,10 +72,11 @@ record Rewind(Cluster cluster) {
   }
 
   /**
-   * Backs up what the rewind discards, and returns the time to which another rewind undoes it.
-   * Without such a time, throws {@code DATA_LOSS_NOT_ALLOWED} unless the rewind is forced.
+   * Backs up what the cluster has acknowledged so far, and returns the time to which another rewind
+   * undoes it. Without such a time, throws {@code DATA_LOSS_NOT_ALLOWED} unless the rewind is
+   * forced.
    */
-  Optional<Instant> prepareUndo(RestoreOptions options) {
+  Optional<Instant> flush(RestoreOptions options) {
     Optional<RestorePoint> last = cluster.backup().flush(FLUSH_TIMEOUT);
     if (last.isEmpty() && !options.isForced()) {
       throw irreversible("the cluster's latest changes could not be backed up");

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
+import io.ottla.platform.concurrent.Loop;
 import io.ottla.cluster.node.membership.NodeAddress;
 import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.cluster.Cluster;
@@ -19,6 +20,7 @@ import io.ottla.state.metadata.RestoreRecord;
 import io.ottla.state.metadata.TopicClaims;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
@@ -31,6 +33,7 @@ import org.slf4j.LoggerFactory;
 final class SingleNodeDeployment implements DeploymentMode {
   private static final Logger LOG = LoggerFactory.getLogger(SingleNodeDeployment.class);
   private static final int DEFAULT_BROKERS = 3;
+  private static final Duration RETRY_BACKOFF = Duration.ofSeconds(1);
 
   private final DeploymentConfig config;
 
@@ -111,13 +114,19 @@ final class SingleNodeDeployment implements DeploymentMode {
       } catch (IOException e) {
         LOG.error("failed to install a restored cluster; the next start tries again", e);
       }
-      if (restores().unfinished().filter(RestoreRecord::isCommitted).isPresent()) {
-        Thread.ofVirtual()
-            .name("restore-monitor")
-            .start(deployment.restoreMonitor()::endIfInterrupted);
-      } else {
+      if (restores().unfinished().filter(RestoreRecord::isCommitted).isEmpty()) {
         deployment.restoreMonitor().endIfInterrupted();
       }
+      if (restores().unfinished().isPresent()) {
+        Loop.create(Thread.ofVirtual(), "restore-monitor", this::endRestore).start();
+      }
+    }
+
+    /** Returns whether to try again. A rewind fences its cluster until its end has been stored. */
+    private boolean endRestore() throws InterruptedException {
+      deployment.restoreMonitor().endIfInterrupted();
+      Thread.sleep(RETRY_BACKOFF);
+      return restores().unfinished().isPresent() && !deployment.isStopping();
     }
 
     /**

@@ -4,6 +4,7 @@ import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.api.WriteBarrier;
+import io.ottla.replication.api.WriteFence;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +31,7 @@ public final class LocalReplicationGroup implements ReplicationGroup {
   private final int number;
   private final IdleTracker idleTracker;
   private final WriteBarrier writeBarrier;
+  private final WriteFence writeFence;
   private final AtomicReference<@Nullable Leader> leader = new AtomicReference<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final PendingProposals pendingProposals = new PendingProposals();
@@ -37,7 +39,9 @@ public final class LocalReplicationGroup implements ReplicationGroup {
 
   private record Leader(GroupReplica replica, Leadership leadership) {}
 
-  public LocalReplicationGroup(int number, IdleTracker idleTracker, WriteBarrier writeBarrier) {
+  public LocalReplicationGroup(
+      int number, IdleTracker idleTracker, WriteBarrier writeBarrier, WriteFence writeFence) {
+    this.writeFence = writeFence;
     this.writeBarrier = writeBarrier;
     this.idleTracker = idleTracker;
     this.number = number;
@@ -56,6 +60,13 @@ public final class LocalReplicationGroup implements ReplicationGroup {
 
   @Override
   public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
+    return writeFence.pass(() -> submitUnfenced(term, payload));
+  }
+
+  /**
+   * Like {@link #submit}, but ignores the {@link WriteFence}, as the backup's own commands must.
+   */
+  public CompletableFuture<ProposalOutcome> submitUnfenced(long term, ByteBuffer payload) {
     Leader current = leader.get();
     if (current == null || current.leadership().term() != term) {
       return CompletableFuture.completedFuture(

@@ -5,6 +5,7 @@ import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicaStatus;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.WriteBarrier;
+import io.ottla.replication.api.WriteFence;
 import io.ottla.replication.replica.GroupReplica;
 import io.ottla.replication.replica.LocalReplicationGroup;
 import java.io.IOException;
@@ -54,6 +55,7 @@ public final class ClusterNetwork {
   private final VoteGuard voteGuard = new VoteGuard();
   private final CandidateSelector candidateSelector = new CandidateSelector(this);
   private final WriteBarrier writeBarrier = new WriteBarrier();
+  private final WriteFence writeFence = new WriteFence();
 
   /** If true, leadership is not moved back to the preferred brokers. */
   private volatile boolean leaderBalancingDisabled;
@@ -89,7 +91,8 @@ public final class ClusterNetwork {
    */
   public void add(GroupSpec spec) {
     if (groups.putIfAbsent(
-            spec.number(), new LocalReplicationGroup(spec.number(), idleTracker, writeBarrier))
+            spec.number(),
+            new LocalReplicationGroup(spec.number(), idleTracker, writeBarrier, writeFence))
         != null) {
       throw new IllegalArgumentException("duplicate group number " + spec.number());
     }
@@ -179,6 +182,11 @@ public final class ClusterNetwork {
   /** Returns the barrier that all proposals to local leaders pass. */
   public WriteBarrier writeBarrier() {
     return writeBarrier;
+  }
+
+  /** Returns the fence that all local proposals pass. */
+  public WriteFence writeFence() {
+    return writeFence;
   }
 
   /** Sets the source of {@link #backupRetainedIndex}. It must not block. */

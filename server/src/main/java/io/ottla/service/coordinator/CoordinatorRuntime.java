@@ -664,15 +664,13 @@ public final class CoordinatorRuntime {
             > view.limits().of(StateKind.CONSUMER_GROUPS) / 2;
   }
 
-  /** Throws {@code CLUSTER_NOT_FOUND} if the cluster was deleted. */
+  /** Throws {@code NOT_READY} if the cluster was deleted or replaced. */
   public void checkClusterDeleted() {
     DeletionChecks.checkCluster(resolver, cluster);
   }
 
-  private ServiceError noLeader() {
-    return resolver.serves(cluster)
-        ? CoordinatorErrors.noLeader("the group coordinator")
-        : DeletionChecks.clusterDeleted(cluster);
+  private static ServiceError noLeader() {
+    return CoordinatorErrors.noLeader("the group coordinator");
   }
 
   private static ServiceError coordinatorChanged() {

@@ -15,17 +15,11 @@ import java.util.UUID;
 public final class DeletionChecks {
   private DeletionChecks() {}
 
-  /** Throws {@code CLUSTER_NOT_FOUND} if the cluster was deleted. */
+  /** Throws {@link ServingCluster#removedError} if the cluster was deleted or replaced. */
   public static void checkCluster(TopicResolver resolver, ServingCluster cluster) {
     if (!resolver.serves(cluster)) {
-      throw clusterDeleted(cluster).exception();
+      throw ServingCluster.removedError().exception();
     }
-  }
-
-  static ServiceError clusterDeleted(ServingCluster cluster) {
-    return ServiceError.of(
-            ErrorCode.CLUSTER_NOT_FOUND, "cluster " + cluster.name() + " was deleted")
-        .inField("cluster");
   }
 
   /**

@@ -4,7 +4,9 @@ import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.metrics.TopicTraffic;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
+import io.ottla.service.fetch.PartitionUnavailable.UnavailableReason;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
@@ -12,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -202,6 +205,9 @@ public final class FetchBatches {
           }
           newWaiter.await(remainingNanos);
         }
+      } catch (ServiceException _) { // The cluster has been removed.
+        return Collections.nCopies(
+            requests.size(), LeaderPartitions.unavailable(UnavailableReason.NOT_LEADER));
       }
     }
   }

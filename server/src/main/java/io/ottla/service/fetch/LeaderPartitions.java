@@ -146,7 +146,7 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
             new PartitionUnavailable(UnavailableReason.NOT_LEADER, leader));
   }
 
-  private static PartitionLocation unavailable(UnavailableReason reason) {
+  static PartitionLocation unavailable(UnavailableReason reason) {
     return new PartitionLocation.Unavailable(PartitionUnavailable.of(reason));
   }
 }

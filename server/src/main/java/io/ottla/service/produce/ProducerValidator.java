@@ -34,7 +34,9 @@ final class ProducerValidator {
         .clusterForClientId(id)
         .filter(other -> other.id().equals(cluster.id()))
         .isEmpty()) {
-      throw unknownProducer(cluster, id);
+      throw resolver.serves(cluster)
+          ? unknownProducer(cluster, id)
+          : ServingCluster.removedError().notAppended().exception();
     }
     if (!cluster.awaitCurrentView()) {
       throw cluster.staleViewError().notAppended().exception();

@@ -32,6 +32,19 @@ public record RestoreLog(@JsonProperty("records") List<RestoreRecord> records) {
     return find(id).filter(record -> record.replaces().equals(Optional.of(clusterId)));
   }
 
+  /**
+   * Returns whether a cluster must accept no changes, because a rewind is about to discard them.
+   */
+  public boolean fences(UUID clusterId) {
+    for (RestoreRecord record : records) {
+      boolean isDiscarded = record.isFenced() || (record.isCommitted() && !record.isDryRun());
+      if (isDiscarded && record.replaces().equals(Optional.of(clusterId))) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   /** Returns the restore that has not ended. */
   public Optional<RestoreRecord> unfinished() {
     return records.stream().filter(record -> !record.hasEnded()).findAny();

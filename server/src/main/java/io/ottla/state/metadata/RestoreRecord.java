@@ -8,12 +8,14 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.RestoreRecord.Event.Aborted;
+import io.ottla.state.metadata.RestoreRecord.Event.BrokersStaged;
 import io.ottla.state.metadata.RestoreRecord.Event.ClusterCreated;
 import io.ottla.state.metadata.RestoreRecord.Event.ClusterNotReady;
 import io.ottla.state.metadata.RestoreRecord.Event.ClusterReady;
 import io.ottla.state.metadata.RestoreRecord.Event.Completed;
 import io.ottla.state.metadata.RestoreRecord.State.Committed;
 import io.ottla.state.metadata.RestoreRecord.State.Failed;
+import io.ottla.state.metadata.RestoreRecord.State.Fenced;
 import io.ottla.state.metadata.RestoreRecord.State.Running;
 import io.ottla.state.metadata.RestoreRecord.State.Succeeded;
 import java.util.Optional;
@@ -26,6 +28,7 @@ import java.util.UUID;
  * @param node the node that runs it, or 0 on a single server
  * @param startedAtMs in epoch milliseconds
  * @param replaces the id of the cluster that it rewinds, if any
+ * @param isFenced whether it is in the state {@link State.Fenced}
  * @param report what it has restored, as JSON. Present from the moment that it is committed
  * @param failure present if it has failed, which it can also do after it was committed
  */
@@ -35,6 +38,7 @@ public record RestoreRecord(
     @JsonProperty("started_at_ms") long startedAtMs,
     @JsonProperty("is_dry_run") boolean isDryRun,
     @JsonProperty("replaces") Optional<UUID> replaces,
+    @JsonProperty("is_fenced") boolean isFenced,
     @JsonProperty("report") Optional<String> report,
     @JsonProperty("has_ended") boolean hasEnded,
     @JsonProperty("failure") Optional<Failure> failure) {
@@ -43,18 +47,25 @@ public record RestoreRecord(
    * The state of a restore. Any {@link Event} that is not listed leaves it unchanged.
    *
    * <pre>{@code
+   * Running   -> Fenced      BrokersStaged, in a rewind
    * Running   -> Committed   ClusterCreated, which is stored in one step with the cluster
    * Running   -> Succeeded   Completed: a restore of topics or a dry run, which commits no cluster
    * Running   -> Failed      Aborted
+   * Fenced    -> Committed   ClusterCreated
+   * Fenced    -> Failed      Aborted
    * Committed -> Succeeded   ClusterReady
    * Committed -> Failed      ClusterNotReady, unless the server is stopping
    * }</pre>
    *
-   * <p>Invariants: a restore never loses its report, and never changes once it has ended.
+   * <p>Invariants: a restore never returns to {@link Running}, never loses its report, and never
+   * changes once it has ended.
    */
   public sealed interface State {
     /** No cluster has been created or replaced. */
     record Running() implements State {}
+
+    /** The cluster that it replaces accepts no changes, so that all of them can be backed up. */
+    record Fenced() implements State {}
 
     /** The cluster exists, so only its readiness decides the outcome. */
     record Committed(String report) implements State {}
@@ -68,6 +79,8 @@ public record RestoreRecord(
 
   /** What can happen to a restore. */
   public sealed interface Event {
+    record BrokersStaged() implements Event {}
+
     record ClusterCreated(String report) implements Event {}
 
     record Completed(String report) implements Event {}
@@ -112,7 +125,15 @@ public record RestoreRecord(
   public static RestoreRecord running(
       UUID id, int node, long startedAtMs, boolean isDryRun, Optional<UUID> replaces) {
     return new RestoreRecord(
-        id, node, startedAtMs, isDryRun, replaces, Optional.empty(), false, Optional.empty());
+        id,
+        node,
+        startedAtMs,
+        isDryRun,
+        replaces,
+        false,
+        Optional.empty(),
+        false,
+        Optional.empty());
   }
 
   public State state() {
@@ -122,6 +143,9 @@ public record RestoreRecord(
     if (hasEnded) {
       return new Succeeded(report.orElseThrow());
     }
+    if (isFenced) {
+      return new Fenced();
+    }
     return report.isPresent() ? new Committed(report.get()) : new Running();
   }
 
@@ -129,10 +153,11 @@ public record RestoreRecord(
   public RestoreRecord after(Event event) {
     RestoreRecord next =
         switch (state()) {
-          case Running() ->
+          case Running _, Fenced _ ->
               switch (event) {
+                case BrokersStaged() -> replaces.isPresent() ? in(new Fenced()) : this;
                 case ClusterCreated(String newReport) -> in(new Committed(newReport));
-                case Completed(String newReport) -> in(new Succeeded(newReport));
+                case Completed(String newReport) -> isFenced ? this : in(new Succeeded(newReport));
                 case Aborted(ServiceError error) -> in(new Failed(report, Failure.of(error)));
                 case ClusterReady _, ClusterNotReady _ -> this;
               };
@@ -141,7 +166,7 @@ public record RestoreRecord(
                 case ClusterReady() -> in(new Succeeded(committedReport));
                 case ClusterNotReady(ServiceError error, boolean isStopping) ->
                     isStopping ? this : in(new Failed(report, Failure.of(error)));
-                case ClusterCreated _, Completed _, Aborted _ -> this;
+                case BrokersStaged _, ClusterCreated _, Completed _, Aborted _ -> this;
               };
           case Succeeded _, Failed _ -> this;
         };
@@ -151,12 +176,16 @@ public record RestoreRecord(
 
   /** Returns whether replacing this record would keep the invariants of {@link State}. */
   boolean mayBecome(RestoreRecord next) {
-    return equals(next) || (!hasEnded && (!isCommitted() || report.equals(next.report)));
+    boolean keepsReport = !isCommitted() || report.equals(next.report);
+    return equals(next) || (!hasEnded && keepsReport && !(next.state() instanceof Running));
   }
 
   private RestoreRecord in(State state) {
     return switch (state) {
-      case Running() -> with(Optional.empty(), false, Optional.empty());
+      case Running() -> running(id, node, startedAtMs, isDryRun, replaces);
+      case Fenced() ->
+          new RestoreRecord(
+              id, node, startedAtMs, isDryRun, replaces, true, report, false, failure);
       case Committed(String text) -> with(Optional.of(text), false, Optional.empty());
       case Succeeded(String text) -> with(Optional.of(text), true, Optional.empty());
       case Failed(Optional<String> text, Failure why) -> with(text, true, Optional.of(why));
@@ -164,7 +193,7 @@ public record RestoreRecord(
   }
 
   private RestoreRecord with(Optional<String> text, boolean isEnd, Optional<Failure> why) {
-    return new RestoreRecord(id, node, startedAtMs, isDryRun, replaces, text, isEnd, why);
+    return new RestoreRecord(id, node, startedAtMs, isDryRun, replaces, false, text, isEnd, why);
   }
 
   public boolean isCommitted() {

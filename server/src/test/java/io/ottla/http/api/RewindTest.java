@@ -1,7 +1,9 @@
 package io.ottla.http.api;
 
 import static io.ottla.cluster.runtime.TestDeployment.value;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.backup.archive.ClusterArchive;
@@ -9,12 +11,23 @@ import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.restore.RestoreProgress;
 import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
+import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.http.server.StableLeaders;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.result.ServiceException;
+import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupSelector;
 import io.ottla.service.admin.backup.RestoreBackup;
+import io.ottla.service.fetch.FetchBatches;
+import io.ottla.service.fetch.FetchBatches.FetchLimits;
+import io.ottla.service.fetch.FetchBatches.PartitionFetch;
+import io.ottla.service.fetch.ReadBufferPool;
+import io.ottla.service.fetch.RequestedPartition;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.DataCommand.FenceAppends;
+import io.ottla.state.metadata.MetadataCommand.SetLimits;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.FaultyStore.Fault;
@@ -23,9 +36,12 @@ import io.ottla.storage.bucket.Operation;
 import io.ottla.storage.bucket.TestBucketSettings;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,15 +50,24 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Scanner;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -52,7 +77,7 @@ import tools.jackson.databind.JsonNode;
 @Tag("merge")
 class RewindTest {
   private static final String TAKING_OVER = "taking over the backup";
-  private static final String STARTING = "starting the cluster";
+  static final String STARTING = "starting the cluster";
 
   private final MemoryStore store = new MemoryStore();
   private final FaultyStore faulty = new FaultyStore(store);
@@ -83,6 +108,176 @@ class RewindTest {
       api.restore(rewindTo(result.required("undo_at").asString()), "{}").ok(201);
       assertThat(values(api)).containsExactly("good", "bad", "worse");
     }
+  }
+
+  @Test
+  void everyRewindOfASequenceCanBeUndone() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      String undoFirst = rewind(api, good);
+      publish(api, "second");
+      String undoSecond = rewind(api, undoFirst);
+      publish(api, "third");
+
+      String undoThird = rewind(api, undoSecond);
+
+      assertThat(values(api)).containsExactly("good", "second");
+      rewind(api, undoThird);
+      assertThat(values(api)).containsExactly("good", "bad", "third");
+    }
+  }
+
+  @Test
+  void replacedClusterChangesNothingAfterItsLastRestorePoint() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      Cluster old = server.deployment().onlineClusters().getFirst();
+      UUID topic = old.view().topic("t").orElseThrow().id();
+      var swap = new Swap(server.services(), good);
+
+      Api.Response published = post(api, "/events?timeout_ms=100", "{'topic':'t','value':'late'}");
+      CommandResult applied =
+          old.dataGroup(1).accumulator().submitAndAwait(List.of(new FenceAppends(topic, false)));
+      ServiceException metadataError =
+          catchThrowableOfType(
+              ServiceException.class,
+              () -> old.submit(new SetLimits(old.view().limits()), Duration.ofMillis(100)));
+      List<String> readable = values(api);
+      swap.complete(api);
+
+      assertThat(published.status()).as(published.text()).isEqualTo(503);
+      assertThat(applied).isInstanceOf(CommandResult.NotAppended.class);
+      assertThat(metadataError.code().retriable()).isTrue();
+      assertThat(readable).containsExactly("good", "bad");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"wait_ms=20000", "follow=true"})
+  void waitingReadersGetRetriableErrors(String wait) throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      Cluster old = server.deployment().onlineClusters().getFirst();
+      String url = "http://127.0.0.1:%d/events?%s&".formatted(server.port(), wait);
+      List<Future<String>> errors = new ArrayList<>();
+      for (String source : List.of("partition=0", "partition=all", "group=g")) {
+        String name = "empty-" + errors.size();
+        post(api, "/topic", "{'name':'%s','partitions':1}".formatted(name)).ok(201);
+        UUID topic = old.view().topic(name).orElseThrow().id();
+        errors.add(async(() -> readUntilError(url + source + "&topic=" + name)));
+        await().until(() -> old.waiters().hasWaiters(id -> id.topicId().equals(topic)));
+      }
+
+      rewind(api, good);
+
+      assertThat(errors)
+          .allSatisfy(
+              error -> assertThat(error.get()).contains("\"not_ready\"", "\"retriable\":true"));
+    }
+  }
+
+  /** Returns the line with the error. A stream does not end normally after it. */
+  private static String readUntilError(String url) {
+    try {
+      var connection = (HttpURLConnection) URI.create(url).toURL().openConnection();
+      connection.setRequestProperty("Accept", "application/x-ndjson");
+      boolean isOk = connection.getResponseCode() == 200;
+      try (var body =
+          new Scanner(isOk ? connection.getInputStream() : connection.getErrorStream(), UTF_8)) {
+        return body.useDelimiter("\n")
+            .tokens()
+            .filter(line -> line.contains("\"code\""))
+            .findFirst()
+            .orElse("");
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Test
+  void waitingWorkersAndWritersGetRetriableErrors() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      post(api, "/topic", "{'name':'jobs','partitions':1}").ok(201);
+      post(api, "/queue", "{'name':'q','topics':['jobs']}").ok(201);
+      Cluster old = server.deployment().onlineClusters().getFirst();
+      var swap = new Swap(server.services(), good);
+      var take = async(() -> post(api, "/queue/q/take", "{'wait_ms':20000}"));
+      await().until(() -> old.waiters().hasWaiters(id -> id.topicId().equals(new UUID(0, 0))));
+      var command = new SetLimits(old.view().limits());
+      var change =
+          async(
+              () ->
+                  catchThrowableOfType(
+                      ServiceException.class, () -> old.submit(command, Duration.ofDays(1))));
+
+      swap.complete(api);
+
+      take.join().problem(503, "not_ready");
+      assertThat(change.join().code().retriable()).isTrue();
+    }
+  }
+
+  @Test
+  void waitingKafkaFetchLearnsThatItsLeaderIsGone() throws Exception {
+    try (var server = open(new SystemDisk());
+        var lease = new ReadBufferPool(32, 256).lease(Permissions.ALL.claimant())) {
+      createCluster(server.api());
+      String good = populate(server.api());
+      Cluster old = server.deployment().onlineClusters().getFirst();
+      UUID topic = old.view().topic("t").orElseThrow().id();
+      var atEnd = new PartitionFetch(RequestedPartition.of("t", 0, OptionalInt.empty()), 2, 1000);
+      var limits = new FetchLimits(1, 1000, FetchBatches.MAX_WAIT);
+      var fetch =
+          server.services().fetchBatches(Permissions.ALL).begin(old, 1, List.of(atEnd), limits);
+      var read = new FutureTask<>(() -> fetch.read(lease));
+      Thread.startVirtualThread(read);
+      await().until(() -> old.waiters().hasWaiters(id -> id.topicId().equals(topic)));
+
+      rewind(server.api(), good);
+
+      assertThat(read.get()).singleElement().asString().contains("NOT_LEADER");
+    }
+  }
+
+  /** A rewind that waits between the last restore point of the old cluster and its commit. */
+  private static final class Swap {
+    private final CompletableFuture<Boolean> isWaiting = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> mayCommit = new CompletableFuture<>();
+    private final String id;
+
+    Swap(Services services, String time) {
+      Runnable pause =
+          () -> {
+            isWaiting.complete(true);
+            mayCommit.join();
+          };
+      id = startRewind(services, time, at(STARTING, pause));
+      isWaiting.join();
+    }
+
+    void complete(Api api) {
+      mayCommit.complete(true);
+      api.awaitRestore(id).ok(201);
+    }
+  }
+
+  private static <T> CompletableFuture<T> async(Supplier<T> request) {
+    return CompletableFuture.supplyAsync(request, Thread::startVirtualThread);
+  }
+
+  /** Returns the time to which another rewind undoes this one. */
+  private static String rewind(Api api, String time) {
+    return api.restore(rewindTo(time), "{}").ok(201).required("undo_at").asString();
   }
 
   @Test
@@ -184,9 +379,10 @@ class RewindTest {
 
       api.awaitRestore(id).problem(409, "restore_failed");
       assertThat(values(api)).containsExactly("good", "bad");
+      publish(api, "later");
       backUp(api);
       api.restore("topics=t&as=copy", "{}").ok(201);
-      assertThat(api.get("/events?topic=copy&partition=0").ok(200).required("events")).hasSize(2);
+      assertThat(api.get("/events?topic=copy&partition=0").ok(200).required("events")).hasSize(3);
     }
   }
 
@@ -238,6 +434,7 @@ class RewindTest {
         if (status == 201) {
           publish(api, "bad");
         }
+        post(api, "/offset", "{'group':'g','topic':'t','to':'latest'}").ok(200);
         backUp(api);
         outcomes.add(status);
       }
@@ -371,7 +568,7 @@ class RewindTest {
     }
   }
 
-  /** Also checks that the backup continues, and that no staged broker remains. */
+  /** Also checks that changes and the backup continue, and that no staged broker remains. */
   private void assertEveryNodeHas(EmbeddedNodes nodes, String... expected) {
     for (int node : nodes.ids()) {
       Api api = nodes.api(node);
@@ -383,6 +580,10 @@ class RewindTest {
               () ->
                   new SystemDisk()
                       .list(staging).stream().allMatch(path -> path.endsWith("downloads")));
+    }
+    for (int node : nodes.ids()) {
+      String commit = "{'group':'g%d','topic':'t','to':'latest'}".formatted(node);
+      await().untilAsserted(() -> post(nodes.api(node), "/offset", commit).ok(200));
     }
     backUp(nodes.api(1));
   }
@@ -448,10 +649,15 @@ class RewindTest {
   }
 
   private static String startRewind(Services services, String time, RestoreProgress listener) {
+    return startRewind(services, time, false, listener);
+  }
+
+  static String startRewind(
+      Services services, String time, boolean isForced, RestoreProgress listener) {
     var selector =
         new BackupSelector(
             Optional.empty(), Optional.of("c"), Optional.of(Instant.parse(time)), false);
-    var request = new RestoreBackup.ClusterRequest(false, false, true, false);
+    var request = new RestoreBackup.ClusterRequest(false, false, true, isForced);
     return services
         .restoreBackup()
         .restoreCluster(selector, request, false, listener)
@@ -460,7 +666,7 @@ class RewindTest {
         .toString();
   }
 
-  private static RestoreProgress at(String phase, Runnable action) {
+  static RestoreProgress at(String phase, Runnable action) {
     return (current, _, _) -> {
       if (current.equals(phase)) {
         action.run();

@@ -157,8 +157,7 @@ class TopicWatcherTest {
       assertThatThrownBy(result::get)
           .cause()
           .isInstanceOfSatisfying(
-              ServiceException.class,
-              e -> assertThat(e.code()).isEqualTo(ErrorCode.CLUSTER_NOT_FOUND));
+              ServiceException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.NOT_READY));
     }
   }
 

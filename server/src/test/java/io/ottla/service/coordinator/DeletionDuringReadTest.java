@@ -174,7 +174,7 @@ class DeletionDuringReadTest {
 
       new Clusters(fixture.deployment.deployment()).delete("c1", false);
 
-      reads.assertAllFailWith(ErrorCode.CLUSTER_NOT_FOUND);
+      reads.assertAllFailWith(ErrorCode.NOT_READY);
     }
   }
 

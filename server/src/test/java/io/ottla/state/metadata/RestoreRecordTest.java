@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.RestoreRecord.Event;
 import io.ottla.state.metadata.RestoreRecord.Event.Aborted;
+import io.ottla.state.metadata.RestoreRecord.Event.BrokersStaged;
 import io.ottla.state.metadata.RestoreRecord.Event.ClusterCreated;
 import io.ottla.state.metadata.RestoreRecord.Event.ClusterNotReady;
 import io.ottla.state.metadata.RestoreRecord.Event.ClusterReady;
@@ -24,11 +25,15 @@ import org.junit.jupiter.api.Test;
 
 class RestoreRecordTest {
   private static final ServiceError ERROR = ServiceError.invalid("at", "no restore point");
+  private static final UUID REPLACED = new UUID(1, 0);
   private static final RestoreRecord RUNNING = running(0);
 
   /** All transitions, as "state event" and the next state. */
   private static final Map<String, String> TRANSITIONS =
       Map.of(
+          "Running BrokersStaged", "Fenced",
+          "Fenced ClusterCreated", "Committed",
+          "Fenced Aborted", "Failed",
           "Running ClusterCreated", "Committed",
           "Running Completed", "Succeeded",
           "Running Aborted", "Failed",
@@ -55,6 +60,19 @@ class RestoreRecordTest {
 
     assertThat(stopped.state()).isEqualTo(new Committed("report"));
     assertThat(stopped.after(new ClusterReady()).state()).isEqualTo(new Succeeded("report"));
+  }
+
+  @Test
+  void rewindFencesItsClusterUntilItFailsWithoutACommit() {
+    RestoreRecord fenced = RUNNING.after(new BrokersStaged());
+    RestoreRecord committed = fenced.after(new ClusterCreated("report"));
+    RestoreRecord notReady = committed.after(new ClusterNotReady(ERROR, false));
+
+    assertThat(List.of(RUNNING, fenced, committed, notReady, fenced.after(new Aborted(ERROR))))
+        .map(record -> RestoreLog.EMPTY.with(record).fences(REPLACED))
+        .containsExactly(false, true, true, true, false);
+    assertThat(RestoreLog.EMPTY.with(fenced).fences(fenced.id())).isFalse();
+    assertThat(RestoreLog.EMPTY.with(fenced).validate(RUNNING)).isPresent();
   }
 
   @Test
@@ -107,16 +125,17 @@ class RestoreRecordTest {
   }
 
   private static RestoreRecord running(int number) {
-    return RestoreRecord.running(new UUID(0, number), 1, 0, false, Optional.empty());
+    return RestoreRecord.running(new UUID(0, number), 1, 0, false, Optional.of(REPLACED));
   }
 
   private static Event randomEvent(Random random) {
     String report = "report " + random.nextInt(2);
-    return switch (random.nextInt(5)) {
+    return switch (random.nextInt(6)) {
       case 0 -> new ClusterCreated(report);
       case 1 -> new Completed(report);
       case 2 -> new Aborted(ERROR);
       case 3 -> new ClusterReady();
+      case 4 -> new BrokersStaged();
       default -> new ClusterNotReady(ERROR, random.nextBoolean());
     };
   }

@@ -16,7 +16,7 @@ import java.util.Optional;
  *
  * <p>The cluster knows the writers of its restore points from {@link
  * BackupWriters#knownRestorePoint} on. An earlier restore point is its own if the cluster in it is
- * this one, or one that it descends from.
+ * this one, one that it descends from, or one that its rewinds have replaced.
  *
  * @param writers must have been read after the backup was selected
  */
@@ -40,7 +40,9 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
 
   /** Throws {@code BACKUP_FENCED}, and names an earlier one, unless a restore point is its own. */
   public void require(SelectedBackup backup) throws IOException {
-    if (!mayBeOwn(backup.chain().restorePoint()) || !descendsFrom(backup.chain())) {
+    // A restored cluster does not know the last restore points of its predecessor until it writes.
+    boolean isKnown = mayBeOwn(backup.chain().restorePoint()) || mayBeOwn(backup.newest());
+    if (!isKnown || !hasOwnCluster(backup.chain())) {
       throw rejection(findBefore(backup));
     }
   }
@@ -50,8 +52,11 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
         || writers.ids().contains(restorePoint.writer());
   }
 
-  private boolean descendsFrom(RestoreChain chain) throws IOException {
-    return SelectedBackup.readMetadata(chain).identity().map(identity::descendsFrom).orElse(true);
+  private boolean hasOwnCluster(RestoreChain chain) throws IOException {
+    return SelectedBackup.readMetadata(chain)
+        .identity()
+        .map(other -> identity.ownPeriods().containsAll(other.backupPeriods()))
+        .orElse(true);
   }
 
   /** Finds an own restore point that another server's follows, by binary search. */
@@ -68,7 +73,7 @@ public record OwnHistory(ClusterIdentity identity, BackupWriters writers) {
     }
     try (RestoreChain chain =
         RestoreChain.load(archive, archive.restorePoint(restorePoint.number()))) {
-      return descendsFrom(chain);
+      return hasOwnCluster(chain);
     }
   }
 

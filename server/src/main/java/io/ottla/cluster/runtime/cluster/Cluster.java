@@ -31,6 +31,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.GuardedClock;
+import io.ottla.replication.api.WriteFence;
 import io.ottla.replication.copy.CopyContext;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.state.datagroup.DataGroupStateMachine;
@@ -177,7 +178,6 @@ public final class Cluster implements ServingCluster {
             ClusterLayout.groups(identity),
             context.idleTracker(),
             context.isMultiNode());
-
     Cluster cluster = new Cluster(identity, context, scrubThrottler, brokerDirectories, network);
     network.groups().forEach(cluster.mode::addLeadershipListeners);
     return cluster;
@@ -186,6 +186,11 @@ public final class Cluster implements ServingCluster {
   @Override
   public boolean hasFinishedSplit(int brokerCount) {
     return mode.hasFinishedSplit(brokerCount);
+  }
+
+  /** Returns the fence of the local proposals, which a rewind sets. */
+  public WriteFence writeFence() {
+    return network.writeFence();
   }
 
   public ClusterMode mode() {
@@ -667,6 +672,8 @@ public final class Cluster implements ServingCluster {
     if (brokerDirectories.isReady()) {
       archiver.flush();
     }
+    waiters.close();
+    metadata.close();
     archiver.close();
     mode.beginClose();
     recovery.close();

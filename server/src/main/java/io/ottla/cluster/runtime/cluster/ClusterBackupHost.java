@@ -45,7 +45,10 @@ record ClusterBackupHost(
     implements BackupHost {
   private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Creates a cluster's archiver, and connects it to the journals and the metadata leadership. */
+  /**
+   * Creates a cluster's archiver, and connects it to the journals and the metadata leadership. Also
+   * connects the fence of a rewind.
+   */
   static ClusterArchiver newArchiver(
       Cluster cluster, ClusterNetwork network, ClusterContext context) {
     var archiver =
@@ -53,6 +56,7 @@ record ClusterBackupHost(
             new ClusterBackupHost(
                 cluster, network, context.peers(), context.machine(), context.restores()),
             context.settings().bucket());
+    network.writeFence().setCondition(() -> context.restores().get().fences(cluster.id()));
     network.setBackupRetention(archiver::retainedIndex);
     network.group(METADATA_GROUP).onLeadershipChange(archiver::wakeUp);
     return archiver;
@@ -149,8 +153,8 @@ record ClusterBackupHost(
 
   private boolean submit(long term, MetadataCommand command, MetadataResult expected) {
     return network
-        .group(METADATA_GROUP)
-        .submit(term, MetadataCodec.encode(command))
+        .localGroup(METADATA_GROUP)
+        .submitUnfenced(term, MetadataCodec.encode(command))
         .thenApply(
             outcome ->
                 outcome instanceof ProposalOutcome.Applied(_, MetadataResult result)

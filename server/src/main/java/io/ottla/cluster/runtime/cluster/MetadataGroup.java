@@ -44,6 +44,7 @@ final class MetadataGroup {
   private final Consumer<ClusterView> onChange;
 
   private volatile boolean current;
+  private volatile boolean isClosed;
 
   /**
    * Creates a client that serves {@code initialView} until a replica publishes a view.
@@ -99,7 +100,7 @@ final class MetadataGroup {
     boolean isInDoubt = false;
     String reason = "the metadata group has no reachable leader";
     try {
-      while (System.nanoTime() - deadlineNanos < 0) {
+      while (System.nanoTime() - deadlineNanos < 0 && !isClosed) {
         Optional<ReplicationGroup.Leadership> leadership = group.leadership();
         if (leadership.isPresent()) {
           switch (attempt(leadership.get().term(), command, deadlineNanos)) {
@@ -133,6 +134,11 @@ final class MetadataGroup {
       reason = "the server is stopping";
     }
     throw notCommitted(isInDoubt, reason);
+  }
+
+  /** Ends the retries of all current and future commands. */
+  void close() {
+    isClosed = true;
   }
 
   /** Replicates a command once, only in the given term, and returns whether it was applied. */

@@ -48,7 +48,7 @@ public final class GroupErrors {
     return switch (code) {
       case INVALID_REQUEST -> Errors.INVALID_GROUP_ID;
       case FORBIDDEN -> Errors.GROUP_AUTHORIZATION_FAILED;
-      case NO_LEADER, COORDINATOR_CHANGED, CLUSTER_NOT_FOUND -> Errors.NOT_COORDINATOR;
+      case NO_LEADER, COORDINATOR_CHANGED -> Errors.NOT_COORDINATOR;
       case NODE_CALL_FAILED, NOT_READY, NOT_COMMITTED, OVERLOADED, TOO_MANY_TRANSACTIONS ->
           Errors.COORDINATOR_LOAD_IN_PROGRESS;
       default -> ErrorCodes.of(code);

@@ -125,6 +125,11 @@ public final class TopicTailer implements AutoCloseable {
         : next(limits.maxWait().minusNanos(System.nanoTime() - startNanos));
   }
 
+  /** Blocks for the retry backoff, or until the next wakeup. */
+  public void backOff() throws InterruptedException {
+    waiter.await(RETRY_BACKOFF_NANOS);
+  }
+
   /** Returns whether a read from the newest event has returned the oldest one. */
   public boolean isComplete() {
     return keyFetcher != null && keyFetcher.isComplete();

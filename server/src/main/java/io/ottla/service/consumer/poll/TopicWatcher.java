@@ -12,6 +12,7 @@ import io.ottla.content.filter.FilterThrottle;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.BatchReader.RecordRead;
 import io.ottla.service.fetch.reader.DecodedBatch;
@@ -196,6 +197,8 @@ final class TopicWatcher {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // The server is stopping.
+    } catch (ServiceException _) {
+      // The cluster has been removed, which the subscribers find out themselves.
     } finally {
       stop();
       onStopped.run();

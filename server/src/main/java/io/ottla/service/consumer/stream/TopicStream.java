@@ -10,8 +10,6 @@ import java.util.OptionalLong;
 
 /** A stream of the events of all partitions of a topic, without a consumer. */
 final class TopicStream implements EventStream {
-  private static final Duration RETRY_BACKOFF = Duration.ofMillis(250);
-
   private final TopicTailer tailer;
   private final StreamLinger linger;
   private long lastChunkNanos;
@@ -51,7 +49,7 @@ final class TopicStream implements EventStream {
       if (!e.code().retriable()) {
         throw e;
       }
-      Thread.sleep(RETRY_BACKOFF);
+      tailer.backOff();
       return new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
     }
     shouldLinger = !events.records().isEmpty() && !events.isFull();

@@ -60,7 +60,8 @@ class ReplicaWriterTest {
       throws IOException {
     UUID archiveId = chain.archive().id();
     var restore =
-        new ClusterIdentity.RestoreInfo(archiveId, false, List.of(new BackupPeriod(0, 0, 0)));
+        new ClusterIdentity.RestoreInfo(
+            archiveId, false, List.of(new BackupPeriod(0, 0, 0)), List.of());
     ClusterIdentity original = SelectedBackup.readMetadata(chain).identity().orElseThrow();
     return new StageRestore(
         original.restoredAs(new UUID(4, 4), restore, Precedence.FIRST),

@@ -86,7 +86,7 @@ class RestoreCommitTest {
     ClusterIdentity restored =
         old.restoredAs(
             id,
-            new ClusterIdentity.RestoreInfo(old.backupId(), false, List.of()),
+            new ClusterIdentity.RestoreInfo(old.backupId(), false, List.of(), List.of()),
             old.precedence());
     var running = RestoreRecord.running(id, 1, 0, false, Optional.of(old.clusterId()));
     RestoreRecord committed = running.after(new ClusterCreated("{}"));
