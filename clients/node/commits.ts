@@ -83,7 +83,7 @@ export class Commits {
     try {
       await send({ method: 'POST', path: '/offset', body: { consumer_id: this.#member.id, ...position }, expects: 'committed' });
     } catch (error) {
-      if (!(error instanceof OttlaError && error.code === 'not_assigned')) throw error;
+      if (!(error instanceof OttlaError && ['not_assigned', 'consumer_not_found'].includes(error.code))) throw error;
       this.#logFailure(error);
     }
   }

@@ -98,16 +98,24 @@ async function resultsOf<T>(convert: Transformer<T>, event: StoredEvent<T>): Pro
   return results.map((result) => addTraceContext(result, trace));
 }
 
-/** Joins the group, calls `run`, and leaves. Resolves to undefined if the consumer is stopped before it has joined. */
+/**
+ * Joins the group, calls `run`, and leaves. Repeats that if the server no longer knows the member. Resolves to undefined if the consumer is
+ * stopped before it has joined.
+ */
 async function asMember<R>(transport: Transport, topic: string, options: ConsumeOptions, run: MemberLoop<R>): Promise<R | undefined> {
-  const shutdown = new Shutdown(signalOf(options));
-  let member;
-  try {
-    member = await Member.join(transport, topic, options, shutdown);
-    return member && (await run(member, shutdown));
-  } finally {
-    shutdown.stop();
-    await member?.leave();
+  for (let rejoins = 0; ; rejoins++) {
+    const shutdown = new Shutdown(signalOf(options));
+    let member;
+    try {
+      member = await Member.join(transport, topic, options, shutdown);
+      const result = member && (await run(member, shutdown));
+      if (!member?.isUnknown) return result;
+    } finally {
+      shutdown.stop();
+      await member?.leave();
+    }
+    transport.warn(`The server does not know consumer ${member.id}. It joins again, and events may be handled again.`);
+    await sleep(backoffMs(rejoins), { deadline: new Deadline(), signal: options.signal });
   }
 }
 

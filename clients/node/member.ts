@@ -35,6 +35,8 @@ const REPORT_TIMEOUT_MS = 2000;
  */
 export class Member {
   readonly id: number;
+  /** Whether a poll has found that the server does not know this member, as after a rewind. */
+  isUnknown = false;
   readonly #transport: Transport;
   readonly #options: ConsumeOptions;
   readonly #shutdown: Shutdown;
@@ -77,7 +79,10 @@ export class Member {
     return (this.#hasLapsed ||= Math.max(performance.now() - monotonicMs, Date.now() - wallMs) >= this.#sessionTimeoutMs);
   }
 
-  /** Resolves to the events after the cursor, or after the committed offsets if there is none. Resolves to undefined at a stop. */
+  /**
+   * Resolves to the events after the cursor, or after the committed offsets if there is none. Resolves to undefined at a stop, and if it
+   * sets `isUnknown`.
+   */
   async poll<T>(cursor: string | undefined, maxEvents = this.#options.maxEvents): Promise<GroupPage<T> | undefined> {
     const query = { consumer_id: this.id, cursor, wait_ms: POLL_WAIT_MS, max_events: maxEvents, raw: this.#options.raw };
     const request = { method: 'GET', path: this.#transport.path(['events'], query), expects: 'assignment', waitMs: POLL_WAIT_MS };
@@ -88,7 +93,10 @@ export class Member {
       this.#usablePartitions = undefined;
       return send<GroupPage<T>>(request);
     }, this.#shutdown);
-    const page = await this.#shutdown.unlessStopped(polling);
+    const page = await this.#shutdown.unlessStopped(polling).catch((error) => {
+      this.isUnknown = error instanceof OttlaError && error.code === 'consumer_not_found';
+      if (!this.isUnknown) throw error;
+    });
     if (!page) return undefined;
     this.#restrictTo(page);
     this.#skips.report(page);

@@ -13,7 +13,8 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { resolve as absolute } from 'node:path';
 import { test } from 'node:test';
 import { startOttla, startProxy, until } from './harness.mjs';
 
@@ -226,6 +227,21 @@ async function finishInOutage(fixture, action, settings) {
   await fixture.awaitCounts({ accepted: 1, dead: 0 });
   assert.deepEqual(worker.calls, ['0 1']);
   assert.doesNotMatch(worker.log, /Lease lost/);
+}
+
+const awaitCallsOrExit = (program, count) => until(() => program.child.exitCode !== null || program.calls.length >= count);
+
+/** Returns a fixture on a server with a bucket, and a function that rewinds that server to the moment after `setUp`. */
+async function prepareRewind({ t, client, name, startServerWithBucket }, setUp = () => {}) {
+  const server = await startServerWithBucket();
+  const fixture = await Fixture.create(t, server, client, name);
+  await setUp(fixture);
+  const { time } = await server.request('/cluster/main/backup', {});
+  async function rewind() {
+    const { id } = await server.request('/restore', { cluster: 'main', rewind: true, force: true, at: time });
+    await until(async () => (await server.request(`/restore/${id}`)).state === 'succeeded');
+  }
+  return { fixture, rewind };
 }
 
 async function forceStop(fixture, action) {
@@ -749,6 +765,61 @@ const cases = {
     assert.deepEqual(consumer.calls.slice(-250), Array.from({ length: 250 }, (_, offset) => `${offset} 1`));
   },
 
+  async 'work-rewind'(shared) {
+    const { fixture, rewind } = await prepareRewind(shared, (fresh) => fresh.createQueue([]));
+    const worker = fixture.start('work');
+    await fixture.publish(['lost']);
+    await fixture.awaitCounts({ accepted: 1 });
+
+    await rewind();
+    await fixture.publish(['new', 'new']);
+
+    await awaitCallsOrExit(worker, 3);
+    assert.deepEqual(worker.calls, ['0 1', '0 1', '1 1'], worker.log);
+  },
+
+  async 'consume-rewind'(shared) {
+    const { fixture, rewind } = await prepareRewind(shared);
+    const consumer = fixture.start('consume');
+    await fixture.publish(['lost']);
+    await consumer.awaitCalls(1);
+
+    await rewind();
+    await fixture.publish(['new', 'new']);
+
+    await awaitCallsOrExit(consumer, 3);
+    assert.deepEqual(consumer.calls, ['0 1', '0 1', '1 1'], consumer.log);
+    await until(async () => (await fixture.committed()) === 2);
+  },
+
+  async 'read-rewind'(shared) {
+    const { fixture, rewind } = await prepareRewind(shared);
+    const reader = fixture.start('read');
+    await fixture.publish(['lost', 'lost']);
+    await reader.awaitCalls(2);
+
+    await rewind();
+    await fixture.publish(['new']);
+
+    await awaitCallsOrExit(reader, 3);
+    assert.deepEqual(reader.calls, ['0 1', '1 1', '0 1'], reader.log);
+  },
+
+  async 'publish-rewind'(shared) {
+    const { fixture, rewind } = await prepareRewind(shared);
+    let rewound;
+    // The first events are discarded, and with them all that the server knew of their producer.
+    fixture.intercept = async () => {
+      if (rewound || (await fixture.server.events(fixture.name)).length > 0) await (rewound ??= rewind());
+    };
+    const publisher = fixture.startPublisher(1000);
+
+    await publisher.exitCode;
+    assert.ok(rewound);
+    assert.match(publisher.output, /^stored$/m, publisher.log);
+    assert.notEqual((await fixture.server.request(`/events?topic=${fixture.name}&partition=0&max_events=1`)).events.length, 0);
+  },
+
   async 'slow-output'(fixture) {
     const { server, name } = fixture;
     const events = [0, 1].flatMap((partition) => Array(200).fill({ partition, value: 'x'.repeat(2000) }));
@@ -849,11 +920,16 @@ test('the contract', async (suite) => {
     const createToken = () => String(execFileSync('ottla', ['token', 'create', 'admin', '--role', 'admin', ...options], { stdio: 'pipe' }));
     return (secured ??= startOttla(suite, options, createToken().trim()));
   }
+  let backedUp;
+  function startServerWithBucket() {
+    const init = (started) => started.request('/backup/init', {}).then(() => started);
+    return (backedUp ??= startOttla(suite, ['--bucket', absolute(mkdtempSync('bucket-'))]).then(init));
+  }
   const runs = rows.flatMap(({ id, exempt }) => Object.keys(clients).filter((name) => !exempt.includes(name)).map((name) => [id, name]));
   for (const [id, name] of runs) {
     await suite.test(`${id}: ${name}`, { timeout: 150_000 }, async (t) => {
       const fixture = await Fixture.create(t, server, clients[name], `${id}-${name}`);
-      await cases[id](Object.assign(fixture, { startSecuredServer }));
+      await cases[id](Object.assign(fixture, { startSecuredServer, startServerWithBucket }));
     });
   }
 });

@@ -21,7 +21,7 @@ from ._transport import Call, Request, Transport, has
 
 _COMMIT_INTERVAL_SECONDS = 5
 _COMMIT_TIMEOUT = 30
-# The errors after which a new member can continue a transformation at the committed offsets.
+# The errors after which a new member can continue at the committed offsets.
 _REJOIN_CODES = "stale_cursor", "not_assigned", "consumer_not_found"
 
 
@@ -42,6 +42,7 @@ class GroupReader(ABC):
         self._handled_count = 0
         self._cursor: str | None = None
         self._failure: dict[str, object] | None = None
+        self._rejoins = Call(transport)
 
     async def next_page(self) -> Page | None:
         """Commits what was handled, and polls. Returns None after a stop."""
@@ -80,10 +81,23 @@ class GroupReader(ABC):
             warn("Stopped without a response from the server, events may be redelivered: topic=%s", self._topic)
 
     async def _advance(self) -> Page:
-        await self._finish_page()
-        page = await self._member.poll(self._cursor)
-        self._page, self._handled_count = page, 0
-        return page
+        while True:
+            try:
+                await self._finish_page()
+                page = await self._member.poll(self._cursor)
+            except OttlaError as error:
+                if self._member.id is None or error.code not in _REJOIN_CODES:
+                    raise
+                await self._rejoin(error)
+            else:
+                self._page, self._handled_count = page, 0
+                return page
+
+    async def _rejoin(self, error: OttlaError) -> None:
+        """Makes the next poll join as a new member, so that no page is committed after a failed one."""
+        self._page = self._cursor = None
+        await self._member.leave()
+        await self._rejoins.back_off(error)
 
     async def _finish_page(self) -> None:
         if page := self._page:
@@ -147,7 +161,7 @@ class Consumer(GroupReader):
                 await self._post({"cursor": cursor})
                 self._committed_cursor = cursor
             except OttlaError as error:
-                if not error.retriable and error.code != "not_assigned":
+                if not error.retriable and error.code not in ("not_assigned", "consumer_not_found"):
                     raise
                 warn("Commit failed, events may be redelivered: topic=%s: %s", self._topic, error)
                 return error.retriable
@@ -176,7 +190,6 @@ class Transformer(GroupReader):
     def __init__(self, transport: Transport, topic: str, group: str, options: GroupOptions, is_stopped: Callable[[], bool]) -> None:
         super().__init__(transport, topic, group, options, is_stopped)
         self._results: list[bytes] = []
-        self._rejoins = Call(transport)
 
     def add_results(self, event: Event, results: Iterable[NewEvent]) -> None:
         self._results += serialize_events(results, event.trace_context or self._transport.trace_context())
@@ -186,16 +199,9 @@ class Transformer(GroupReader):
         return all(earlier.partition != event.partition for earlier in page.events[: self._handled_count])
 
     async def _advance(self) -> Page:
-        while True:
-            try:
-                page = await super()._advance()
-            except OttlaError as error:
-                if self._member.id is None or error.code not in _REJOIN_CODES:
-                    raise
-                await self._rejoin(error)
-            else:
-                self._results = []
-                return page
+        page = await super()._advance()
+        self._results = []
+        return page
 
     async def _commit(self, page: Page, is_complete: bool) -> str | None:
         if not is_complete or page.cursor == self._cursor:
@@ -210,9 +216,3 @@ class Transformer(GroupReader):
                 await self._rejoin(error)
                 return None
         return page.cursor
-
-    async def _rejoin(self, error: OttlaError) -> None:
-        """Makes the next poll join as a new member, so that no page is committed after a failed one."""
-        self._page = self._cursor = None
-        await self._member.leave()
-        await self._rejoins.back_off(error)

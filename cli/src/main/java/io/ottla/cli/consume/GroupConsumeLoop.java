@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -38,6 +39,10 @@ import org.jspecify.annotations.Nullable;
 final class GroupConsumeLoop {
   /** Bounds the events that are buffered, and may still be written after a partition is lost. */
   private static final int FLUSH_BYTES = 8 * 1024;
+
+  /** The errors after a rewind to a time before the member or its group existed. */
+  private static final Set<String> UNKNOWN_MEMBER_CODES =
+      Set.of("consumer_not_found", "group_not_found");
 
   private final OttlaReader reader;
   private final OttlaAdmin admin;
@@ -98,13 +103,14 @@ final class GroupConsumeLoop {
         if (printer.isDone() || isStopped()) {
           break;
         }
-        GroupPage page = poll(() -> reader.poll(request, lastPage().consumerId(), cursor));
-        boolean isEmpty = page.events().isEmpty();
-        emptyPolls = isEmpty && !page.scanLimitReached() ? emptyPolls + 1 : 0;
-        if (endOffsets == null
-            && isEmpty
-            && (emptyPolls == 1 || !Objects.equals(cursor, page.cursor()))) {
-          skipGaps(assignedProgress(group));
+        try {
+          pollAfter(cursor, group, endOffsets == null);
+        } catch (OttlaException e) {
+          if (!UNKNOWN_MEMBER_CODES.contains(e.code())) {
+            throw e;
+          }
+          console.printMessage("ottla: joining the group again: " + e.getMessage());
+          poll(() -> reader.join(request, group, from));
         }
       }
     } finally {
@@ -112,6 +118,16 @@ final class GroupConsumeLoop {
       leave();
     }
     return allCommitted;
+  }
+
+  private void pollAfter(@Nullable String cursor, String group, boolean follows)
+      throws InterruptedException {
+    GroupPage page = poll(() -> reader.poll(request, lastPage().consumerId(), cursor));
+    boolean isEmpty = page.events().isEmpty();
+    emptyPolls = isEmpty && !page.scanLimitReached() ? emptyPolls + 1 : 0;
+    if (follows && isEmpty && (emptyPolls == 1 || !Objects.equals(cursor, page.cursor()))) {
+      skipGaps(assignedProgress(group));
+    }
   }
 
   private GroupPage poll(Supplier<GroupPage> request) throws InterruptedException {

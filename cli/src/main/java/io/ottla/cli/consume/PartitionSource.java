@@ -33,6 +33,11 @@ final class PartitionSource {
   private @Nullable Long startTimestampMs;
 
   private volatile long nextOffset;
+
+  /** The timestamp of the last event that was fetched, in epoch milliseconds. */
+  private @Nullable Long lastTimestampMs;
+
+  private boolean hasFetched;
   private boolean blockedByTransaction;
   private final Deque<JsonEvent> events = new ArrayDeque<>();
   private @Nullable JsonEvent current;
@@ -122,7 +127,33 @@ final class PartitionSource {
     nextOffset = page.nextOffset();
     blockedByTransaction = page.blockedByTransaction();
     startTimestampMs = null;
+    hasFetched = true;
+    if (!page.events().isEmpty()) {
+      lastTimestampMs = page.events().getLast().record().timestamp();
+    }
     return page.events();
+  }
+
+  /**
+   * Like {@link #fetch}, but also continues if a rewind has truncated the partition. New events
+   * then reuse the offsets, so it resumes after the timestamp of the last event, or else at the
+   * end.
+   */
+  List<JsonEvent> follow(ReadRequest request, long initialEndOffset) throws InterruptedException {
+    try {
+      return fetch(request);
+    } catch (OttlaException e) {
+      boolean hasExisted = hasFetched || nextOffset <= initialEndOffset;
+      if (!hasExisted
+          || !e.code().equals("offset_beyond_end")
+          || !(e.attributes().get("end_offset") instanceof Long endOffset)) {
+        throw e;
+      }
+      printer.reportTruncation(partition, endOffset);
+      nextOffset = endOffset;
+      startTimestampMs = lastTimestampMs == null ? null : lastTimestampMs + 1;
+      return List.of();
+    }
   }
 
   /**

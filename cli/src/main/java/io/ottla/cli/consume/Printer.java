@@ -45,6 +45,13 @@ final class Printer {
     }
   }
 
+  /** Warns that a partition ends before the position of its reader. Any thread may call this. */
+  void reportTruncation(int partition, long endOffset) {
+    console.printMessage(
+        "ottla: partition %d now ends at offset %d, so events may be skipped or repeated"
+            .formatted(partition, endOffset));
+  }
+
   /** Warns once that the filter could not be evaluated. Any thread may call this. */
   void reportFilterErrors(Page page) {
     if (page.filterErrors() > 0 && !reportedFilterErrors.getAndSet(true)) {

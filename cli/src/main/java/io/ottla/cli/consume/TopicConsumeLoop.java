@@ -103,7 +103,7 @@ final class TopicConsumeLoop {
     try {
       results.put(new FetchResult(source.events().remaining(), null));
       while (true) {
-        List<JsonEvent> events = source.events().fetch(longPoll);
+        List<JsonEvent> events = source.events().follow(longPoll, source.endOffset());
         if (!events.isEmpty()) {
           results.put(new FetchResult(events, null));
         }

@@ -158,12 +158,17 @@ final class GroupMember {
         : newOffsetRequest().field("cursor", pageCursor).offsets(offsets);
   }
 
+  /** Returns whether the server has deleted the member, or was rewound to before it joined. */
+  static boolean isUnknownMember(OttlaException e) {
+    return e.code().equals("consumer_not_found");
+  }
+
   private boolean commitIfOwned(@Nullable Request request) {
     try {
       commit(request, Retries.NO_TIMEOUT);
       return true;
     } catch (OttlaException e) {
-      if (!e.code().equals("not_assigned")) {
+      if (!e.code().equals("not_assigned") && !isUnknownMember(e)) {
         throw e;
       }
       LOG.log(Level.WARNING, "commit failed, records may be redelivered: {0}", e.getMessage());

@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -71,6 +72,7 @@ public final class OttlaConsumer implements AutoCloseable {
   private boolean lastPollReturnedRecords;
   private List<String> topics = List.of();
   private @Nullable GroupMember member;
+  private Future<?> heartbeats = CompletableFuture.completedFuture(null);
   private volatile long lastPollNanos = System.nanoTime();
   private volatile boolean closed;
 
@@ -202,7 +204,8 @@ public final class OttlaConsumer implements AutoCloseable {
 
   /**
    * Blocks until records are available or the timeout expires. Retriable failures are logged and
-   * retried without skipping records.
+   * retried without skipping records. A member that the server no longer knows, as after a rewind,
+   * joins again.
    *
    * @param timeout the maximum time to wait for records
    * @return the records, in order within each partition; empty if none arrived or no server
@@ -257,12 +260,23 @@ public final class OttlaConsumer implements AutoCloseable {
       pollRetries = newRetries();
       return records;
     } catch (OttlaException e) {
-      if (!e.retriable() || e.code().equals("interrupted")) {
+      if (member != null && GroupMember.isUnknownMember(e)) {
+        forgetMember();
+      } else if (!e.retriable() || e.code().equals("interrupted")) {
         throw e;
       }
       nextPollNanos = System.nanoTime() + pollRetries.onFailure(e);
       return List.of();
     }
+  }
+
+  /** Makes the next poll join as a new member, which starts at the committed offsets. */
+  private void forgetMember() {
+    heartbeats.cancel(false);
+    member = null;
+    positions.clear();
+    processed.clear();
+    processedCursor = null;
   }
 
   private static Retries newRetries() {
@@ -286,7 +300,8 @@ public final class OttlaConsumer implements AutoCloseable {
     if (member == null) {
       GroupMember joined = GroupMember.join(config, topics, requestThread);
       member = joined;
-      requestThread.repeat(config.heartbeatInterval, transport -> keepAlive(joined, transport));
+      heartbeats =
+          requestThread.repeat(config.heartbeatInterval, transport -> keepAlive(joined, transport));
     }
     return member;
   }

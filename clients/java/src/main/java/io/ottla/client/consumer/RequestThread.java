@@ -87,7 +87,7 @@ final class RequestThread implements AutoCloseable {
   }
 
   /** Runs requests periodically, and ignores their failures. */
-  void repeat(Duration interval, Consumer<Transport> requests) {
+  Future<?> repeat(Duration interval, Consumer<Transport> requests) {
     Runnable task =
         () -> {
           try {
@@ -97,7 +97,7 @@ final class RequestThread implements AutoCloseable {
           }
         };
     long nanos = interval.toNanos();
-    var unused = executor.scheduleWithFixedDelay(task, nanos, nanos, NANOSECONDS);
+    return executor.scheduleWithFixedDelay(task, nanos, nanos, NANOSECONDS);
   }
 
   /** Aborts the current blocking call, or the next one if none is in progress. */

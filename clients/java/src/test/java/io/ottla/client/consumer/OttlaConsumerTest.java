@@ -204,12 +204,32 @@ class OttlaConsumerTest {
   void throwsNonRetriableErrorImmediately() {
     openConsumer(config());
     server.stub(
-        "GET /events", (request, number) -> Reply.problem(404, "consumer_not_found", false, null));
+        "GET /events", (request, number) -> Reply.problem(404, "topic_not_found", false, null));
 
     assertThatThrownBy(() -> consumer.poll(HangTimeout.DURATION))
         .isInstanceOfSatisfying(
-            OttlaException.class, e -> assertThat(e.code()).isEqualTo("consumer_not_found"));
+            OttlaException.class, e -> assertThat(e.code()).isEqualTo("topic_not_found"));
     assertThat(server.received("GET /events")).hasSize(1);
+  }
+
+  @Test
+  void joinsAgainIfTheServerDoesNotKnowTheMember() {
+    openConsumer(config());
+    server.stub(
+        "GET /events",
+        (request, number) ->
+            Reply.problem(
+                404,
+                server.received("POST /consumer").size() == 1
+                    ? "consumer_not_found"
+                    : "topic_not_found",
+                false,
+                null));
+
+    assertThatThrownBy(() -> consumer.poll(HangTimeout.DURATION))
+        .isInstanceOfSatisfying(
+            OttlaException.class, e -> assertThat(e.code()).isEqualTo("topic_not_found"));
+    assertThat(server.received("POST /consumer")).hasSize(2);
   }
 
   @Test
