@@ -49,6 +49,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /** Erases keys on a single server. */
@@ -557,6 +558,48 @@ class KeyErasureTest {
       var topic = new ErasableTopic(server.api());
       await().until(() -> topic.keys("t", 0).contains("later-bob"));
       assertThat(topic.keys("t", 0)).endsWith("first-bob", "ann", "later-bob");
+    }
+  }
+
+  /**
+   * The erasure either precedes both recoveries, or has its bound from the history between them.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  @Tag("merge")
+  void erasedEventsStayAwayThroughTwoRecoveries(int recoveriesBeforeErasure, @TempDir Path old)
+      throws IOException {
+    List<GroupSpec> groups;
+    try (var server = EmbeddedDeployment.open(data)) {
+      var topic = new ErasableTopic(server.api());
+      topic.send("POST", "/cluster", "{'name':'c','num_brokers':3}").ok(201);
+      topic.create(1, "none").publish(0, 1);
+      groups = ClusterLayout.groups(server.deployment().onlineClusters().getFirst().identity());
+      commitWithoutDelivery(server, "first-");
+    }
+    DirectoryTrees.copy(data.resolve("c/broker-1"), old.resolve("broker-1"));
+    Optional<String> id = Optional.empty();
+
+    for (int recoveries = 0; recoveries <= 2; recoveries++) {
+      if (recoveries > 0) {
+        revertContents(data.resolve("c/broker-1"), old.resolve("broker-1"));
+        for (GroupSpec group : groups.subList(1, groups.size())) {
+          recoverFromFirstBroker(group);
+        }
+      }
+      try (var server = EmbeddedDeployment.open(data)) {
+        var topic = new ErasableTopic(server.api());
+        await().until(() -> topic.keys("t", 0).contains("first-bob"));
+        if (recoveries == recoveriesBeforeErasure) {
+          id = Optional.of(topic.startErasure());
+        }
+        if (id.isPresent()) {
+          topic.awaitErasure(id.get());
+          assertThat(topic.keys("t", 0))
+              .as("after %d recoveries", recoveries)
+              .containsExactly("bob", "bob", "bob", "first-bob");
+        }
+      }
     }
   }
 
