@@ -2,12 +2,12 @@ package io.ottla.cluster.runtime;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.backup.archive.ClusterArchive;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.restore.OwnHistory;
 import io.ottla.cluster.backup.restore.RepeatedErasures;
 import io.ottla.cluster.backup.restore.SelectedBackup;
+import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.ClusterRestorer.RestoreOptions;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.result.ErrorCode;

@@ -106,6 +106,10 @@ final class OutboxSender {
     long term = parts.getFirst().sequence().term();
     // Only a part from before an unclean recovery can have events that have been erased since.
     if (term < coordinatorGroup.leader().map(Leadership::term).orElse(Long.MAX_VALUE)) {
+      // A restore forgets that recovery, but even the first view of its cluster has the erasures.
+      if (cluster.view().identity().isEmpty()) {
+        return false;
+      }
       if (cluster.rollbacks().stream()
               .anyMatch(each -> each.mayFollow(coordinatorGroup.number(), term))
           && !cluster.awaitCurrentView()) {
