@@ -18,9 +18,18 @@
       <resource>
         <directory>src/main/resources</directory>
       </resource>
-      <!-- Unmodified files of the npm package, whose WebJar lags behind. The SBOM takes the version from the directory's name. -->
+      <!-- Unmodified files of npm packages. The SBOM takes the version from the directory's name. -->
       <resource>
         <directory>src/main/vendor/preact-10.29.8</directory>
+        <targetPath>io/ottla/console</targetPath>
+      </resource>
+      <resource>
+        <directory>src/main/vendor/oidc-client-ts-3.5.0</directory>
+        <targetPath>io/ottla/console</targetPath>
+      </resource>
+      <!-- Only the licence, because the code is bundled in oidc-client-ts. -->
+      <resource>
+        <directory>src/main/vendor/jwt-decode-4.0.0</directory>
         <targetPath>io/ottla/console</targetPath>
       </resource>
     </resources>

@@ -36,6 +36,7 @@ for_each_step() {
 
   "$step" network qa/checks/network
   "$step" console qa/checks/console
+  "$step" keycloak qa/checks/keycloak
   "$step" bucket qa/checks/bucket
   "$step" sql qa/checks/sql
   "$step" clients qa/checks/clients "$seeded"

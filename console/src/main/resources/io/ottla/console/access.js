@@ -57,6 +57,7 @@ function Audit() {
           .join(' '),
     },
     { name: 'outcome', value: (entry) => (entry.error ? `${entry.outcome}: ${entry.error}` : entry.outcome) },
+    { name: 'credential', isMinor: true, value: (entry) => entry.credential },
   ];
   return h(AdminOnly, { live }, ({ entries }) =>
     h(Table, {

@@ -5,9 +5,10 @@ import { parseEvents } from './json.js';
 /** The largest page that a list returns. */
 export const MAX_LIMIT = 1000;
 
-/** The signed-in user's token. It is kept only in memory, and is lost when the page unloads. */
+/** The signed-in user's token. */
 let token = '';
 let unauthorizedListener = () => {};
+let prepareToken = async () => {};
 
 /** An error response (RFC 9457 problem details) or a network failure. */
 export class Problem extends Error {
@@ -38,7 +39,12 @@ export function currentToken() {
   return token;
 }
 
-/** Sets the listener that is called on every 401 response. */
+/** Sets the function that each request awaits first. It may replace the token, or throw a `Problem`. */
+export function beforeEachRequest(prepare) {
+  prepareToken = prepare;
+}
+
+/** Sets the listener that is called when the token is missing, is rejected or grants nothing. */
 export function onUnauthorized(listener) {
   unauthorizedListener = listener;
 }
@@ -70,6 +76,7 @@ function withQuery(path, parameters = {}) {
  * @throws {Problem} on an error status or a network failure
  */
 export async function send(method, path, options = {}) {
+  await prepareToken();
   // X-Requested-With prevents the browser's own password prompt on a 401.
   const headers = { Accept: 'application/json', 'X-Requested-With': 'XMLHttpRequest', ...options.headers };
   if (token) {
@@ -99,7 +106,7 @@ export async function send(method, path, options = {}) {
   }
   if (!response.ok) {
     const problem = new Problem(response.status, /** @type {!ProblemDocument} */ (await response.json().catch(() => ({}))));
-    if (response.status === 401) {
+    if (response.status === 401 || (path === '/caller' && problem.code === 'forbidden')) {
       unauthorizedListener(problem);
     }
     throw problem;

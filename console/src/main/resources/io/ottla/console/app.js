@@ -1,7 +1,7 @@
 /** The console's entry point: routing, navigation and sign-in. */
 
 import { Access } from './access.js';
-import { isSignedIn, onUnauthorized, signIn, urlOf } from './api.js';
+import { isSignedIn, onUnauthorized, urlOf } from './api.js';
 import { Backups } from './backups.js';
 import { Consumers, Producers } from './clients.js';
 import { Cluster, Clusters } from './cluster.js';
@@ -9,6 +9,7 @@ import { Disks } from './disks.js';
 import { Group } from './group.js';
 import { Groups } from './groups.js';
 import { IncomingWebhook } from './incoming-webhooks.js';
+import { useAction } from './live.js';
 import { Overview } from './overview.js';
 import { isReadOnly, loadPermissions, principalName, setReadOnly } from './permissions.js';
 import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
@@ -16,6 +17,7 @@ import { Queue } from './queue.js';
 import { Queues } from './queues.js';
 import { link, useRoute } from './route.js';
 import { Schemas, Subject } from './schemas.js';
+import { providerName, resumeSession, signInWithProvider, signInWithToken, signOut } from './session.js';
 import { Topic } from './topic.js';
 import { Topics } from './topics.js';
 import { Checkbox, Field, Form, Icon, Notice, QueryCheckbox, View } from './ui.js';
@@ -82,6 +84,7 @@ function viewOf([section = '', ...names]) {
 function App() {
   const { path } = useRoute();
   const [authError, setAuthError] = useState(null);
+  const [signInError, setSignInError] = useState(null);
   /** Incremented to remount the view whenever the permissions may have changed. Null until they are first loaded. */
   const [generation, setGeneration] = useState(null);
   const refreshPermissions = async () => {
@@ -90,16 +93,14 @@ function App() {
   };
   useEffect(() => {
     onUnauthorized(setAuthError);
-    refreshPermissions();
+    resumeSession().catch(setSignInError).then(refreshPermissions);
   }, []);
   const handleSignIn = () => {
     setAuthError(null);
+    setSignInError(null);
     refreshPermissions();
   };
-  const signOut = () => {
-    signIn('');
-    refreshPermissions();
-  };
+  const handleSignOut = () => signOut().then(refreshPermissions);
   const toggleReadOnly = (isOn) => {
     setReadOnly(isOn);
     setGeneration(generation + 1);
@@ -122,7 +123,7 @@ function App() {
             title,
           ),
         ),
-        // A new tab keeps this page's token, which is only in memory.
+        // A new tab keeps this page's token, which may be only in memory.
         h('a', { href: urlOf('/docs'), target: '_blank' }, h(Icon, { name: 'api' }), 'API'),
       ),
       h(
@@ -130,15 +131,14 @@ function App() {
         { class: 'actions' },
         h(QueryCheckbox, { label: 'UTC', name: 'utc' }),
         h(Checkbox, { label: 'Read-only', checked: isReadOnly(), onInput: toggleReadOnly }),
-        isSignedIn() &&
-          !authError && [
-            h('strong', { key: 'name' }, principalName()),
-            h('button', { key: 'sign-out', type: 'button', onClick: signOut }, 'Sign out'),
-          ],
+        isSignedIn() && [
+          !authError && h('strong', { key: 'name' }, principalName()),
+          h('button', { key: 'sign-out', type: 'button', onClick: handleSignOut }, 'Sign out'),
+        ],
       ),
     ),
     authError
-      ? h(SignIn, { onSignIn: handleSignIn })
+      ? h(SignIn, { error: signInError ?? (isSignedIn() ? authError : null), onSignIn: handleSignIn })
       : generation !== null && h(ErrorBoundary, { key: `${generation} ${view.key}` }, view),
   ];
 }
@@ -160,17 +160,21 @@ function skipToView(event) {
   document.getElementById('view').focus();
 }
 
-/** The sign-in form. */
-function SignIn({ onSignIn }) {
+/** The sign-in forms. `error` says why the last attempt failed, if there was one. */
+function SignIn({ error, onSignIn }) {
   const [token, setToken] = useState('');
-  const handleSignIn = () => {
-    signIn(token.trim());
-    onSignIn();
-  };
+  const [redirect, redirectState] = useAction(signInWithProvider);
+  const handleSignIn = () => signInWithToken(token.trim()).then(onSignIn);
   return h(
     View,
     { title: 'Sign in' },
-    isSignedIn() && h(Notice, { tone: 'error' }, 'This token is invalid, expired or revoked.'),
+    error && h(Notice, { tone: 'error' }, error.message),
+    providerName() &&
+      h(
+        Form,
+        { submitLabel: `Continue with ${providerName()}`, run: redirect, state: redirectState },
+        'Use your account at the identity provider, or enter a token below.',
+      ),
     h(
       Form,
       { submitLabel: 'Sign in', run: handleSignIn, state: { isRunning: false, problem: null } },

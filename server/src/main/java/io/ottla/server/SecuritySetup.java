@@ -144,7 +144,9 @@ final class SecuritySetup implements AutoCloseable {
         configuration.find(Settings.OIDC_KEYS),
         configuration.get(Settings.OIDC_CLAIM),
         configuration.find(Settings.OIDC_PERMISSIONS).orElse(Map.of()),
-        configuration.find(Settings.OIDC_RATE_LIMITS).orElse(RateLimits.NONE));
+        configuration.find(Settings.OIDC_RATE_LIMITS).orElse(RateLimits.NONE),
+        configuration.find(Settings.OIDC_CONSOLE_CLIENT_ID),
+        configuration.get(Settings.OIDC_CONSOLE_SCOPE));
   }
 
   private Optional<TlsIdentity> startTls(Configuration configuration) throws IOException {

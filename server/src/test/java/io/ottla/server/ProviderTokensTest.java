@@ -24,6 +24,9 @@ import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.testkit.Api;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -185,6 +188,26 @@ class ProviderTokensTest {
         .doesNotContain("operator");
     get(sign(claims(), appKey), "/caller").expect(401);
     get(sign(claims().issuer(app), key), "/caller").expect(401);
+  }
+
+  @Test
+  void consolePageNamesItsClientAndMayCallOnlyItsProvider() throws Exception {
+    start("--oidc-console-client-id=a\"b");
+    HttpRequest.Builder navigation =
+        HttpRequest.newBuilder()
+            .headers("Sec-Fetch-Site", "cross-site", "Sec-Fetch-Dest", "document");
+    HttpRequest request = navigation.uri(api.url().resolve("/console?code=1&state=2")).build();
+    HttpRequest toApi = navigation.uri(api.url().resolve("/health/ready")).build();
+
+    try (HttpClient client = HttpClient.newHttpClient()) {
+      HttpResponse<String> page = client.send(request, HttpResponse.BodyHandlers.ofString());
+
+      assertThat(page.body()).contains("data-client-id=\"a&quot;b\"");
+      assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
+          .contains("script-src 'self';", "connect-src 'self' " + ISSUER + ";");
+      assertThat(client.send(toApi, HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isEqualTo(403);
+    }
   }
 
   private void start(String... moreFlags) throws Exception {

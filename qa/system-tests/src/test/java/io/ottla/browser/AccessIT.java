@@ -94,7 +94,8 @@ class AccessIT {
 
     tokens.revoke("shop");
 
-    assertThat(console.page().getByRole(AriaRole.ALERT)).containsText("This token is invalid");
+    assertThat(console.page().getByRole(AriaRole.ALERT))
+        .containsText("unknown, revoked or expired");
   }
 
   private static Locator.FilterOptions withText(String text) {

@@ -51,6 +51,7 @@ final class ConsoleExtension
   private final Supplier<ConsoleServer> serverFactory;
   private final boolean isServerShared;
   private final List<String> browserErrors = new ArrayList<>();
+  private final List<String> allowedServers = new ArrayList<>();
   private boolean failedRequestsAllowed;
   private ConsoleServer server;
   private Api api;
@@ -91,6 +92,7 @@ final class ConsoleExtension
             ? store.computeIfAbsent(
                 ConsoleServer.class, _ -> serverFactory.get(), ConsoleServer.class)
             : serverFactory.get();
+    allowServer(server.url().toString());
     api = new Api(server.url());
     browserContext =
         browser.newContext(
@@ -103,7 +105,8 @@ final class ConsoleExtension
     browserContext.onWebError(error -> browserErrors.add(error.error()));
     browserContext.onRequest(
         request -> {
-          if (request.url().startsWith("http") && !request.url().startsWith(server.url() + "")) {
+          if (request.url().startsWith("http")
+              && allowedServers.stream().noneMatch(request.url()::startsWith)) {
             browserErrors.add("request to another server: " + request.url());
           }
         });
@@ -157,6 +160,11 @@ final class ConsoleExtension
   /** Ignores failed HTTP requests, which the browser logs as errors, for the current test. */
   void allowFailedRequests() {
     failedRequestsAllowed = true;
+  }
+
+  /** Lets the page send requests to URLs with this prefix. */
+  void allowServer(String url) {
+    allowedServers.add(url);
   }
 
   /** Returns an HTTP client that calls the server directly, bypassing the browser. */

@@ -463,7 +463,7 @@ final class Dispatcher {
       corsOrigin =
           client.connection().isForwarded()
               ? hostCheck.corsOrigin(request.host(), headers)
-              : hostCheck.check(request.host(), headers, request.isIngest());
+              : hostCheck.check(request);
     } catch (ServiceException e) {
       return RequestErrors.toReply(e.error(), client.isProduce(), false);
     }

@@ -236,6 +236,7 @@ public final class HttpServer {
             security.auditLog(),
             security.tokens(),
             security::warnings,
+            security.authenticators()::consoleClient,
             url()));
   }
 

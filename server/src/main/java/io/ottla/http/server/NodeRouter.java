@@ -152,7 +152,7 @@ final class NodeRouter {
     if (currentForwarder == null || isStopping || client.connection().isForwarded()) {
       throw RequestForwarder.noLeader().exception();
     }
-    hostCheck.check(request.host(), request.headers(), request.isIngest());
+    hostCheck.check(request);
     return currentForwarder;
   }
 

@@ -38,6 +38,7 @@ import io.ottla.http.handler.webhook.incoming.IncomingWebhookRoutes;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.security.audit.AuditLog;
+import io.ottla.security.authentication.ConsoleClient;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
 import io.ottla.service.admin.Readiness;
@@ -80,6 +81,7 @@ final class Routes {
       AuditLog auditLog,
       Optional<Tokens> tokens,
       Supplier<List<String>> warnings,
+      Supplier<Optional<ConsoleClient>> consoleClient,
       String url) {
     List<Route> routes = new ArrayList<>();
     routes.addAll(new ClusterRoutes(services).routes());
@@ -115,7 +117,7 @@ final class Routes {
     tokens.ifPresent(
         tokenStore ->
             routes.addAll(new TokenRoutes(tokenStore, services::validateGrants).routes()));
-    GetConsole console = new GetConsole(ConsoleFiles.loadFromClassPath());
+    GetConsole console = new GetConsole(ConsoleFiles.loadFromClassPath(), consoleClient);
     routes.add(Route.of("GET", RouteTable.CONSOLE, console).allowAnonymous().onAnyNode());
     routes.add(Route.of("GET", "/console/{file}", console).allowAnonymous().onAnyNode());
     routes.add(

@@ -67,6 +67,11 @@ public interface Authenticator {
     return List.of();
   }
 
+  /** Returns how the console obtains these credentials; empty if the user must enter them. */
+  default Optional<ConsoleClient> consoleClient() {
+    return Optional.empty();
+  }
+
   /** Returns what an operator must correct, for the readiness probe. It names no files. */
   default Optional<String> warning() {
     return Optional.empty();

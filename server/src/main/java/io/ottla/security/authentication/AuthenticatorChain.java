@@ -59,6 +59,11 @@ public final class AuthenticatorChain {
     return authenticators.stream().flatMap(each -> each.outages().stream()).toList();
   }
 
+  /** Returns the {@link Authenticator#consoleClient}, if any authenticator has one. */
+  public Optional<ConsoleClient> consoleClient() {
+    return authenticators.stream().flatMap(each -> each.consoleClient().stream()).findFirst();
+  }
+
   /** Returns whether clients may present a certificate instead of other credentials. */
   public boolean acceptsCertificates() {
     return certificates.isPresent();

@@ -15,8 +15,10 @@ import io.ottla.platform.memory.CacheBudget;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
+import io.ottla.security.authentication.ConsoleClient;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Permissions;
+import java.net.URI;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
@@ -187,6 +189,15 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
   @Override
   public List<Outage> outages() {
     return providers.stream().flatMap(provider -> provider.keys().outage().stream()).toList();
+  }
+
+  @Override
+  public Optional<ConsoleClient> consoleClient() {
+    ProviderConfig config = providers.getFirst().config();
+    Optional<URI> tokenEndpoint = providers.getFirst().keys().loader().tokenEndpoint();
+    return config
+        .consoleClientId()
+        .map(id -> new ConsoleClient(config.issuer(), id, config.consoleScope(), tokenEndpoint));
   }
 
   @Override

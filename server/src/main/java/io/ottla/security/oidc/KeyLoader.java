@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -38,9 +39,16 @@ final class KeyLoader {
           .followRedirects(HttpClient.Redirect.NORMAL)
           .build();
 
+  private volatile Optional<URI> tokenEndpoint = Optional.empty();
+
   KeyLoader(String issuer, Optional<String> jwksLocation) {
     this.issuer = issuer;
     this.jwksLocation = jwksLocation;
+  }
+
+  /** Returns the token endpoint of the last discovery document; empty if none has been read. */
+  Optional<URI> tokenEndpoint() {
+    return tokenEndpoint;
   }
 
   String issuer() {
@@ -56,9 +64,13 @@ final class KeyLoader {
     String slash = issuer.endsWith("/") ? "" : "/";
     String discoveryDocument =
         fetch(URI.create(issuer + slash + ".well-known/openid-configuration"));
-    return fetch(
-        URI.create(
-            JsonMapper.shared().readTree(discoveryDocument).required("jwks_uri").asString()));
+    JsonNode document = JsonMapper.shared().readTree(discoveryDocument);
+    tokenEndpoint =
+        document
+            .optional("token_endpoint")
+            .map(url -> URI.create(url.asString()))
+            .filter(url -> url.getHost() != null);
+    return fetch(URI.create(document.required("jwks_uri").asString()));
   }
 
   private String read(String location) throws IOException {

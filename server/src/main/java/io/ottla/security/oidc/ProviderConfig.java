@@ -20,6 +20,8 @@ import java.util.Optional;
  *     {@code realm_access.roles}
  * @param permissions the permissions for each value of that claim
  * @param limits the limits of each subject
+ * @param consoleClientId empty if the console does not sign in through this provider
+ * @param consoleScope the space-separated scopes that the console requests
  */
 public record ProviderConfig(
     String issuer,
@@ -27,7 +29,9 @@ public record ProviderConfig(
     Optional<String> jwksLocation,
     String claim,
     Map<String, Permissions> permissions,
-    RateLimits limits) {
+    RateLimits limits,
+    Optional<String> consoleClientId,
+    String consoleScope) {
   /**
    * Validates the issuer.
    *

@@ -59,6 +59,10 @@ final class ProviderKeys {
     this.clock = clock;
   }
 
+  KeyLoader loader() {
+    return loader;
+  }
+
   /** Loads the keys if that is due. Returns the time until it should be called again. */
   synchronized Duration refresh() {
     if (state.failure().isPresent() || !isYoungerThan(REFRESH_INTERVAL)) {

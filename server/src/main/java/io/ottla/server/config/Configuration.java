@@ -85,9 +85,10 @@ public final class Configuration {
     if (provider.find(Settings.OIDC_ISSUER).isEmpty()) {
       errors.add(file + " must set issuer");
     }
-    if (provider.find(Settings.OIDC_OTHER_ISSUERS).isPresent()) {
-      errors.add(provider.errorMessage(Settings.OIDC_OTHER_ISSUERS, "is not allowed in this file"));
-    }
+    Stream.of(Settings.OIDC_OTHER_ISSUERS, Settings.OIDC_CONSOLE_CLIENT_ID)
+        .filter(setting -> provider.find(setting).isPresent())
+        .forEach(
+            setting -> errors.add(provider.errorMessage(setting, "is not allowed in this file")));
     return provider;
   }
 

@@ -34,6 +34,7 @@ final class ConfigurationValidator {
     checkHost(configuration, errors);
     checkTls(configuration, errors);
     checkIdentityProviders(configuration, errors);
+    checkRequires(configuration, Settings.OIDC_CONSOLE_CLIENT_ID, Settings.OIDC_ISSUER, errors);
     checkRequires(configuration, Settings.OIDC_OTHER_ISSUERS, Settings.OIDC_ISSUER, errors);
     checkRequires(configuration, Settings.OIDC_RATE_LIMITS, Settings.OIDC_ISSUER, errors);
     checkFilters(configuration, errors);

@@ -337,6 +337,21 @@ public final class Settings {
           ValueType.rateLimits(),
           "The limits for each subject of the provider, such as requests_per_second=100.");
 
+  public static final Setting<String> OIDC_CONSOLE_CLIENT_ID =
+      defineOptional(
+          "oidc.console_client_id",
+          EXPERIMENTAL,
+          ValueType.text(),
+          "The provider's public client through which users sign in to the console.");
+
+  public static final Setting<String> OIDC_CONSOLE_SCOPE =
+      define(
+          "oidc.console_scope",
+          EXPERIMENTAL,
+          ValueType.text(),
+          "openid profile",
+          "The space-separated scopes that the console requests.");
+
   public static final Setting<List<Path>> OIDC_OTHER_ISSUERS =
       defineOptional(
           "oidc.other_issuers",

@@ -107,7 +107,9 @@ class ReadGrantTest {
                     Optional.of(keys.toString()),
                     "groups",
                     permissions,
-                    RateLimits.NONE)),
+                    RateLimits.NONE,
+                    Optional.empty(),
+                    "")),
             () -> now);
     var tokens =
         new Tokens(

@@ -55,7 +55,13 @@ public final class EmptyDeployment implements AutoCloseable {
 
   public List<Route> routes() {
     return Routes.of(
-            services, new ServerCounts(), new AuditLog(), Optional.of(tokens), List::of, "")
+            services,
+            new ServerCounts(),
+            new AuditLog(),
+            Optional.of(tokens),
+            List::of,
+            Optional::empty,
+            "")
         .routes();
   }
 

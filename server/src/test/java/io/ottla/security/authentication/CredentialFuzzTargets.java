@@ -83,7 +83,9 @@ public final class CredentialFuzzTargets {
                     Optional.of(keys.toString()),
                     "groups",
                     Map.of("web", Permissions.parse("read:orders?mine")),
-                    RateLimits.NONE)),
+                    RateLimits.NONE,
+                    Optional.empty(),
+                    "")),
             InstantSource.fixed(Instant.ofEpochSecond(NOW_SECONDS)));
   }
 

@@ -84,7 +84,14 @@ class JwtAuthenticatorTest {
 
   private static ProviderConfig config(String issuer, Optional<String> jwksLocation) {
     return new ProviderConfig(
-        issuer, List.of("ottla"), jwksLocation, "groups", PERMISSIONS, RateLimits.NONE);
+        issuer,
+        List.of("ottla"),
+        jwksLocation,
+        "groups",
+        PERMISSIONS,
+        RateLimits.NONE,
+        Optional.empty(),
+        "");
   }
 
   private JWTClaimsSet.Builder claims() {
@@ -329,7 +336,15 @@ class JwtAuthenticatorTest {
       throws Exception {
     var keys = Optional.of(directory.resolve("keys.json").toString());
     var config =
-        new ProviderConfig(ISSUER, List.of(audience), keys, claim, PERMISSIONS, RateLimits.NONE);
+        new ProviderConfig(
+            ISSUER,
+            List.of(audience),
+            keys,
+            claim,
+            PERMISSIONS,
+            RateLimits.NONE,
+            Optional.empty(),
+            "");
     JWTClaimsSet.Builder claims = claims().audience((String) null).claim("groups", null);
     JWTClaimsSet.parse("{" + json.replace('\'', '"') + "}").getClaims().forEach(claims::claim);
 

@@ -21,6 +21,9 @@ import java.util.regex.Pattern;
  * are rejected.
  */
 final class Bundle {
+  /** Stays a file of its own, because only a server with an identity provider needs it. */
+  static final String OIDC_LIBRARY = "oidc-client-ts.min.js";
+
   private static final List<String> LIBRARIES =
       List.of("preact.umd.js", "hooks.umd.js", "uPlot.iife.min.js");
   private static final List<String> STYLE_SHEETS = List.of("uPlot.min.css", "theme.css", "app.css");
@@ -40,14 +43,17 @@ final class Bundle {
   }
 
   /**
-   * Returns the files by name, with all scripts and style sheets replaced by the two bundles.
+   * Returns the files by name, with the two bundles in place of their sources.
    *
    * @throws IllegalStateException if a file is missing or a module cannot be bundled
    */
   static Map<String, byte[]> of(Map<String, byte[]> sources) {
     Bundle bundle = new Bundle(sources);
     Map<String, byte[]> files = new HashMap<>(sources);
-    files.keySet().removeIf(name -> name.endsWith(".js") || name.endsWith(".css"));
+    files
+        .keySet()
+        .removeIf(
+            name -> (name.endsWith(".js") && !name.equals(OIDC_LIBRARY)) || name.endsWith(".css"));
     files.put("bundle.js", bundle.buildScript().getBytes(UTF_8));
     String styles = STYLE_SHEETS.stream().map(bundle::source).collect(joining());
     files.put("bundle.css", styles.getBytes(UTF_8));

@@ -1,5 +1,7 @@
 package io.ottla.http.handler.console;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.ottla.http.wire.response.PageFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,6 +14,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
@@ -24,18 +27,25 @@ import org.jspecify.annotations.Nullable;
  * as a {@link Bundle}. Immutable.
  */
 public final class ConsoleFiles {
-  static final String INDEX_PAGE = "index.html";
+  private static final String INDEX_PAGE = "index.html";
 
   private static final String DIRECTORY = "io/ottla/console/";
 
   private static @Nullable ConsoleFiles loaded; // guarded by the class
 
   private final Map<String, PageFile> files;
+  private final String indexPage;
 
   private ConsoleFiles(Map<String, byte[]> contents) {
     Map<String, PageFile> filesByName = new HashMap<>();
     Bundle.of(contents).forEach((name, bytes) -> filesByName.put(name, PageFile.of(name, bytes)));
     this.files = Map.copyOf(filesByName);
+    this.indexPage = new String(Objects.requireNonNull(contents.get(INDEX_PAGE)), UTF_8);
+  }
+
+  /** Returns the page with an additional element in its head. */
+  PageFile indexPageWith(String html) {
+    return PageFile.of(INDEX_PAGE, indexPage.replace("<title>", html + "<title>").getBytes(UTF_8));
   }
 
   /**

@@ -1,40 +1,89 @@
 package io.ottla.http.handler.console;
 
+import com.google.common.escape.Escaper;
+import com.google.common.html.HtmlEscapers;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.wire.response.PageFile;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.security.authentication.ConsoleClient;
+import java.net.URI;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Serves the console page at {@code GET /console}, and its assets at {@code GET /console/{file}}.
  */
 public final class GetConsole implements RequestHandler {
-  /** Restricts the page's scripts, styles and requests to this server. */
+  /** Restricts the page's scripts, styles and requests to this server and its identity provider. */
   private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
-          + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+          + " connect-src 'self'%s; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
   private final ConsoleFiles files;
+  private final Supplier<Optional<ConsoleClient>> client;
+  private final PageFile indexPage;
 
-  public GetConsole(ConsoleFiles files) {
+  /**
+   * Creates the handler.
+   *
+   * @param client empty if users cannot sign in through a provider. Only its token endpoint changes
+   */
+  public GetConsole(ConsoleFiles files, Supplier<Optional<ConsoleClient>> client) {
     this.files = files;
+    this.client = client;
+    this.indexPage = files.indexPageWith(client.get().map(GetConsole::toHtml).orElse(""));
+  }
+
+  private static String toHtml(ConsoleClient client) {
+    Escaper html = HtmlEscapers.htmlEscaper();
+    return ("<script id=\"oidc-settings\" src=\"console/%s\" data-issuer=\"%s\""
+            + " data-client-id=\"%s\" data-scope=\"%s\" defer></script>\n")
+        .formatted(
+            Bundle.OIDC_LIBRARY,
+            html.escape(client.issuer()),
+            html.escape(client.id()),
+            html.escape(client.scope()));
+  }
+
+  private String contentSecurityPolicy() {
+    return CONTENT_SECURITY_POLICY.formatted(
+        client.get().stream()
+            .flatMap(
+                at ->
+                    Stream.concat(Stream.of(URI.create(at.issuer())), at.tokenEndpoint().stream()))
+            .map(
+                url ->
+                    " "
+                        + url.getScheme()
+                        + "://"
+                        + url.getHost()
+                        + (url.getPort() < 0 ? "" : ":" + url.getPort()))
+            .distinct()
+            .collect(Collectors.joining()));
   }
 
   @Override
   public Reply handle(Request request) {
-    request.fields(Set.of());
     List<String> path = request.pathParameters();
+    if (path.isEmpty()) {
+      // The query is the provider's response to a sign-in, which the page reads.
+      return indexPage.replyTo(request.headers(), contentSecurityPolicy());
+    }
+    request.fields(Set.of());
     PageFile file =
         files
-            .file(path.isEmpty() ? ConsoleFiles.INDEX_PAGE : path.getFirst())
+            .file(path.getFirst())
             .orElseThrow(
                 () ->
                     new ServiceException(
                         ErrorCode.ROUTE_NOT_FOUND, "The console has no such file."));
-    return file.replyTo(request.headers(), CONTENT_SECURITY_POLICY);
+    return file.replyTo(request.headers(), contentSecurityPolicy());
   }
 }

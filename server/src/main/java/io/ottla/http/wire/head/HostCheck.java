@@ -49,14 +49,12 @@ public final class HostCheck {
   /**
    * Validates the host and origin of a request.
    *
-   * @param host the requested host; empty if omitted by an HTTP/1.0 client, which is never a
-   *     browser
-   * @param allowsSenderName whether {@code Origin} may be a bare domain name. A sender of
-   *     CloudEvents names itself like that, and a browser never does
    * @return the origin if this is an allowed cross-origin request, otherwise empty
    * @throws ServiceException with status 403 if the host or origin is not allowed
    */
-  public Optional<String> check(String host, RequestHeaders headers, boolean allowsSenderName) {
+  public Optional<String> check(RequestHead request) {
+    String host = request.host(); // empty from an HTTP/1.0 client, which is never a browser
+    RequestHeaders headers = request.headers();
     if (!host.equals(lastAcceptedHost)) {
       if (!host.isEmpty() && !origins.secure() && !isAllowedHost(hostName(host))) {
         throw forbidden(
@@ -67,10 +65,11 @@ public final class HostCheck {
       }
       lastAcceptedHost = host;
     }
+    // A sender of CloudEvents names itself with a bare domain name, and a browser never does.
     Optional<String> origin =
         headers
             .first("Origin")
-            .filter(name -> !allowsSenderName || !DOMAIN_NAME.matcher(name).matches());
+            .filter(name -> !request.isIngest() || !DOMAIN_NAME.matcher(name).matches());
     if (origin.isPresent() && !origin.get().equalsIgnoreCase(origins.scheme() + host)) {
       if (isAllowedOrigin(origin.get())) {
         return origin;
@@ -87,7 +86,12 @@ public final class HostCheck {
                   + " remove the Origin header in a proxy that authenticates its users.")
               .formatted(ServiceError.abbreviate(origin.get())));
     }
-    if (hasFetchSite(headers, "cross-site")) {
+    // An identity provider sends the browser back to the console's page, which is public and
+    // static.
+    boolean opensConsole =
+        request.target().path().equals("/console")
+            && headers.list("Sec-Fetch-Dest").equals("document");
+    if (hasFetchSite(headers, "cross-site") && !opensConsole) {
       throw forbidden(
           "Cross-site requests are not allowed. For trusted pages, remove the Sec-Fetch-Site"
               + " header in a proxy.");

@@ -5625,7 +5625,8 @@ paths:
       x-stability: internal
       summary: Open the web console
       description: |
-        Browsers receive the same page at `/`. The page is served without authentication, and prompts for a token if one is required.
+        Browsers receive the same page at `/`. The page is served without authentication, and lets the user sign in if that is required.
+        The query, in which an identity provider returns its response, is left to the page.
       responses:
         '200':
           description: The page

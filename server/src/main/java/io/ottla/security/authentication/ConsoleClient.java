@@ -1,0 +1,12 @@
+package io.ottla.security.authentication;
+
+import java.net.URI;
+import java.util.Optional;
+
+/**
+ * The public OAuth client as which the console signs users in at an identity provider. Immutable.
+ *
+ * @param scope the space-separated scopes to request
+ * @param tokenEndpoint empty unless the server has read the provider's discovery document
+ */
+public record ConsoleClient(String issuer, String id, String scope, Optional<URI> tokenEndpoint) {}
