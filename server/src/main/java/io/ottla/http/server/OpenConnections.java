@@ -40,8 +40,7 @@ final class OpenConnections implements AutoCloseable {
   private static final ServiceError OWNER_LIMIT =
       ServiceError.of(
           ErrorCode.TOO_MANY_CONNECTIONS,
-          "This owner uses its whole share of the server's connections. Close idle connections, or"
-              + " raise limits.connections.");
+          "This owner uses its whole share of the server's connections. Close idle connections.");
 
   private final AddressQuotas addressQuotas;
   private final ConnectionSlots slots;
@@ -66,8 +65,9 @@ final class OpenConnections implements AutoCloseable {
     if (slots.isScarce() && System.nanoTime() - nextWarningNanos >= 0) {
       nextWarningNanos = System.nanoTime() + WARNING_INTERVAL.toNanos();
       LOG.warn(
-          "HTTP connections are near their limit, so unused and anonymous ones may be closed; raise"
-              + " the memory setting: open={}",
+          "HTTP connections are near their limit, so unused and anonymous ones may be closed; the"
+              + " limit is the lowest that the memory setting, the open file limit (ulimit -n) and"
+              + " limits.connections allow: open={}",
           slots.count());
     }
     return slots.evictExcess();

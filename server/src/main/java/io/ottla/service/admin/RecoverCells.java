@@ -181,8 +181,8 @@ public final class RecoverCells {
       if (cell.groups().stream().anyMatch(group -> group.group() == GroupSpec.METADATA_GROUP)) {
         warnings.add(
             ("cluster %s: changes to topics, queues, schemas and consumers after the last entry of"
-                    + " group 0 are undone in all cells. The events of a topic that is lost in this"
-                    + " way remain available in quarantined-<id>-<name>")
+                    + " group 0 are undone in all cells. If the data groups still have events of a"
+                    + " topic that is lost in this way, they appear in quarantined-<id>-<name>")
                 .formatted(cell.cluster()));
       }
     }

@@ -46,8 +46,9 @@ final class DiskUsageMeter {
   /** Blocks for the disk. Files that are deleted meanwhile count as empty. */
   static DiskUsage measure(Deployment deployment, int node, Path dataDirectory) throws IOException {
     var meter = new DiskUsageMeter(deployment.disk());
+    Path realPath = dataDirectory.toRealPath(); // as in the brokers' directories
     for (Cluster cluster : deployment.onlineClusters()) {
-      meter.addCluster(cluster, dataDirectory.resolve(cluster.identity().logDirectory()));
+      meter.addCluster(cluster, realPath.resolve(cluster.identity().logDirectory()));
     }
     for (Path entry : meter.disk.list(dataDirectory)) {
       if (SHARED_PREFIXES.stream().anyMatch(nameOf(entry)::startsWith)) {

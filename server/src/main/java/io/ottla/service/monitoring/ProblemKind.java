@@ -26,7 +26,9 @@ public enum ProblemKind {
       "Repair or restore its directory and restart the server, or delete the cluster."),
   CLUSTER_UNAVAILABLE(
       Severity.ERROR,
-      "An election takes a few seconds. If this lasts, start the brokers that are not running."),
+      "An election takes a few seconds. If this lasts, start the brokers that are not running. If"
+          + " too many replicas have lost their data, see ottla recover, or ottla node"
+          + " recover-cells on several nodes."),
   /** Since: a disk was first measured below its reserve. */
   PUBLISHING_REJECTED(
       Severity.ERROR, "Delete events or enlarge the disk. Publishing then resumes by itself."),

@@ -303,8 +303,9 @@ class GroupRecoveryTest {
     int maxLost = parseMaxLost(plan);
     assertThat(maxLost).isPositive();
     assertThat(plan)
-        .anyMatch(
-            line -> line.contains("Only these partitions may lose events") && line.contains("t-"))
+        // The survivor cannot list the partitions whose creation it has missed.
+        .anyMatch(line -> line.startsWith("Any partition of this group may lose events"))
+        .noneMatch(line -> line.contains("Only these"))
         .anyMatch(line -> line.contains("broker 2: ") && line.contains("its journal is missing"));
     assertThat(errorOf(() -> recover(disk, data, GROUP, 2, false)).detail())
         .contains("broker 2 has no data");

@@ -9,6 +9,7 @@ import io.ottla.platform.time.GuardedClock;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.monitoring.ProblemScope;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -117,6 +118,8 @@ class ProblemsTest {
     post("/cluster/c10/brokers/1/stop", "{}").ok(200);
     try {
       assertThat(codes("cluster=c10")).startsWith("cluster_unavailable").contains("broker_down");
+      assertThat(api.get("/problems?cluster=c10").ok(200).at("/problems/0").toString())
+          .contains("ottla recover", "ottla node recover-cells");
       assertThat(codes("cluster=c10&type=queue&name=down")).containsExactly("not_checked");
       assertThat(codes("cluster=c10&type=group")).containsExactly("not_checked");
       assertThat(codes("cluster=c1")).doesNotContain("not_checked", "broker_down");
@@ -152,6 +155,22 @@ class ProblemsTest {
                 .path("retention_note")
                 .asString(""))
         .contains("although the size limit is 2.0 KiB", "whole segments");
+  }
+
+  @Test
+  void diskBehindASymbolicLinkListsItsTopics(@TempDir Path directory) throws IOException {
+    Path volume = Files.createDirectory(directory.resolve("volume"));
+    Path link = Files.createSymbolicLink(directory.resolve("link"), volume);
+    try (var linked = EmbeddedDeployment.open(link.resolve("data"))) {
+      linked.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+      linked.api().post("/topic", "{\"name\":\"orders\"}").ok(201);
+      linked.api().post("/events?topic=orders", "{\"value\":1}").ok(201);
+
+      JsonNode disk = linked.api().get("/disks").ok(200).at("/disks/0");
+
+      assertThat(disk.get("journal_bytes").asLong()).isPositive();
+      assertThat(disk.get("largest_topics").toString()).contains("orders");
+    }
   }
 
   private static void createQueueWithDeadLetter(String name) {

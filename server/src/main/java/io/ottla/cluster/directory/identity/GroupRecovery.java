@@ -178,17 +178,13 @@ public final class GroupRecovery {
     // A directory that was adopted since the last start leaves a recovery pending.
     boolean mayBeStale = cluster.lastRecovery().isPending();
     List<String> lines = new ArrayList<>(inspect().describeDataLoss(sourceBroker, mayBeStale));
-    List<String> partitions = new ArrayList<>();
-    for (Path directory : partitionDirectories(validDirectories().get(sourceBroker))) {
-      partitions.add(directory.getFileName().toString());
-    }
     if (spec.number() == METADATA_GROUP) {
-      lines.add("Topic creations, configuration changes and deletions may be lost, but no events.");
+      lines.add("Topic creations, configuration changes and deletions may be lost.");
       lines.add(
-          "After the next start, the events of a lost topic are available in topic"
+          "If the data groups still have events of a lost topic, the next start puts them in topic"
               + " quarantined-<id>-<name>. Consumers and producers may have to register again.");
     } else {
-      lines.add("Only these partitions may lose events: " + String.join(", ", partitions) + ".");
+      lines.add("Any partition of this group may lose events, and a recent one all of them.");
       lines.add(
           "A transaction may be left partially applied if this group coordinated it or stores"
               + " some of its events.");

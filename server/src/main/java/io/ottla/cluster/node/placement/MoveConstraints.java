@@ -179,7 +179,7 @@ final class MoveConstraints {
     if (!isVoter && observed.brokersOn(to).size() >= capacity.maxBrokers()) {
       return obstacle(
           WaitReason.NO_MEMORY,
-          "node %s has memory for only %s brokers: increase its --memory, or add a node"
+          "node %s has memory or open files for only %s brokers: raise that limit, or add a node"
               .formatted(to, capacity.maxBrokers()));
     }
     return checkCurrent(to);

@@ -142,8 +142,8 @@ public final class Placement {
       }
       if (!parents.isEmpty() && brokersAfterSplit > observed.capacity(node).maxBrokers()) {
         return Optional.of(
-            ("node %d would have %d brokers, but has memory for only %d: add nodes, split in"
-                    + " smaller steps, or increase --memory")
+            ("node %d would have %d brokers, but has memory or open files for only %d: add nodes,"
+                    + " split in smaller steps, or raise that limit")
                 .formatted(node, brokersAfterSplit, observed.capacity(node).maxBrokers()));
       }
     }

@@ -148,7 +148,7 @@ class PlacementTest {
     assertThat(placement().validateSplit(new TopologyCommand.BeginSplit(CLUSTER, 3, 300)))
         .get()
         .asString()
-        .contains("100 brokers, but has memory for only 99");
+        .contains("100 brokers, but has memory or open files for only 99");
     apply(new TopologyCommand.BeginSplit(CLUSTER, 3, 6));
     long splitId = index;
     IntStream.rangeClosed(4, 6)
