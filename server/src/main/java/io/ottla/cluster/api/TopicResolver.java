@@ -1,6 +1,9 @@
 package io.ottla.cluster.api;
 
 import io.ottla.platform.concurrent.IdleTracker;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.metadata.Precedence;
 import io.ottla.state.metadata.Topic;
@@ -8,6 +11,7 @@ import io.ottla.state.metadata.TopicClaims;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Resolves the cluster and topic names in client requests. {@link Precedence} and {@link
@@ -87,6 +91,40 @@ public interface TopicResolver {
     TopicRef found = topic(cluster, topic);
     authorization().checkTopic(found.cluster().name(), topic, group);
     return found;
+  }
+
+  /**
+   * Checks the topic names of a request whose cluster follows from something else, such as its
+   * queue or its first topic. Missing and unauthorized topics are left to the caller.
+   *
+   * @param named the cluster that the request names; if there is one, nothing is checked
+   * @throws ServiceException {@code CLUSTER_REQUIRED} if a publish without a cluster name would use
+   *     another cluster's topic, or the error of that publish if it would find none
+   */
+  default void requireSameTopics(
+      Optional<String> named, ServingCluster cluster, Stream<String> topics) {
+    if (named.isPresent()) {
+      return;
+    }
+    for (String name : topics.distinct().toList()) {
+      if (!authorization().allowsTopic(cluster.name(), name)) {
+        continue;
+      }
+      if (!cluster.canResolve(view -> view.topic(name).isPresent())) {
+        throw cluster.staleViewError().exception();
+      }
+      ServingCluster meant =
+          cluster.view().topic(name).isPresent() ? topic(named, name).cluster() : cluster;
+      if (!meant.id().equals(cluster.id())) {
+        String detail =
+            "this request would use topic %s of cluster %s, but a publish that of %s: specify the cluster"
+                .formatted(name, cluster.name(), meant.name());
+        throw ServiceError.of(ErrorCode.CLUSTER_REQUIRED, detail)
+            .inField("cluster")
+            .with(new ErrorDetail.Candidates(List.of(cluster.name(), meant.name())))
+            .exception();
+      }
+    }
   }
 
   /** Returns whether the cluster is still being served and has not been deleted. */

@@ -164,6 +164,8 @@ public final class PublishAndCommit {
       throw ServiceException.invalid(
           "cluster", "the consumer belongs to cluster " + cluster.name());
     }
+    resolver.requireSameTopics(
+        request.cluster(), cluster, request.events().stream().map(TopicEvent::topic));
     TransactionEvents events =
         produce.prepareTransaction(
             cluster, request.events(), request.producer(), request.idempotencyKey(), memory);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -93,6 +94,53 @@ class OmittedClusterTest {
 
       assertThat(reply.problem(404, "topic_not_found").get("detail").asString())
           .startsWith("topic drafts does not exist in cluster live;");
+    }
+  }
+
+  @Test
+  void noRequestUsesAnotherClustersTopicThanAPublish() throws Exception {
+    try (var server = EmbeddedDeployment.open(directory)) {
+      Api api = server.api();
+      createNamesakes(api, 1);
+      String endpoint = "'url':'http://127.0.0.1:1/'";
+      String verification = "'verification':'gitlab','secret':'%s'".formatted("s".repeat(20));
+      post(api, "/queue", "{'name':'q','topics':['orders']}").ok(201);
+      post(api, "/webhook", "{'name':'w','topics':['orders'],%s}".formatted(endpoint)).ok(201);
+      post(api, "/incoming-webhook", "{'name':'i','topic':'orders',%s}".formatted(verification))
+          .ok(201);
+      String requests =
+          """
+          POST /queue {'name':'q2','topics':['orders','tests']}
+          PATCH /queue/q {'topics':['orders','tests']}
+          POST /webhook {'name':'w2','topics':['tests'],ENDPOINT}
+          PATCH /webhook/w {'topics':['orders','tests']}
+          POST /incoming-webhook {'name':'i2','topic':'tests',VERIFICATION}
+          PATCH /incoming-webhook/i {'topic':'tests'}
+          POST /consumer {'topics':['orders','tests']}
+          POST /transaction {'events':[{'topic':'orders','value':1},{'topic':'tests','value':1}]}
+          POST /manifest {'yaml':'queues: [{name: q3, topics: [tests]}]'}
+          POST /manifest {'yaml':'incoming_webhooks: [{name: i, topic: tests}]'}
+          """;
+
+      List<String> wrong = new ArrayList<>();
+      for (String request : requests.lines().toList()) {
+        String[] parts = request.split(" ", 3);
+        String body =
+            parts[2]
+                .replace("ENDPOINT", endpoint)
+                .replace("VERIFICATION", verification)
+                .replace('\'', '"');
+        Api.Response omitted = api.send(parts[0], parts[1], body);
+        Api.Response named = api.send(parts[0], parts[1] + "?cluster=live", body);
+        if (!omitted.text().contains("cluster_required") || named.status() >= 300) {
+          wrong.add("%s: %s, then %s".formatted(request, omitted.status(), named.status()));
+        }
+      }
+
+      assertThat(wrong).isEmpty();
+      // A topic that is kept needs no cluster.
+      api.send("PATCH", "/queue/q", "{\"topics\":[\"tests\",\"orders\"]}").ok(200);
+      api.send("PATCH", "/incoming-webhook/i", "{\"topic\":\"tests\"}").ok(200);
     }
   }
 

@@ -355,7 +355,7 @@ public final class QueueRoutes {
     boolean isForced = fields.bool("force").orElse(false);
     ServedQueue saved =
         fields.has("topics")
-            ? queues.alter(queue, parseTopics(fields), change, isForced)
+            ? queues.alter(fields.text("cluster"), queue, parseTopics(fields), change, isForced)
             : queues.alter(queue, change);
     return Reply.json(200, QueueJson.of(services, request.permissions(), awaitSaved(saved), true));
   }

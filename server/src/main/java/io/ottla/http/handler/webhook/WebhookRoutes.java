@@ -290,7 +290,13 @@ public final class WebhookRoutes {
     boolean isForced = fields.bool("force").orElse(false);
     ServedQueue saved =
         fields.has("topics")
-            ? managedQueues(request).alter(queue, QueueRoutes.parseTopics(fields), change, isForced)
+            ? managedQueues(request)
+                .alter(
+                    fields.text("cluster"),
+                    queue,
+                    QueueRoutes.parseTopics(fields),
+                    change,
+                    isForced)
             : managedQueues(request).alter(queue, change);
     return Reply.json(200, toJson(request, QueueRoutes.awaitSaved(saved), true));
   }

@@ -115,6 +115,11 @@ public final class Manifests {
         String topic = entry.request().name();
         entry.location().check(() -> deployment.topicClaimer().requireReachable(cluster, topic));
       }
+      var read =
+          manifest.queues().stream().flatMap(queue -> queue.topics().orElse(List.of()).stream());
+      var written =
+          manifest.incomingWebhooks().stream().flatMap(in -> in.update().topic().stream());
+      deployment.requireSameTopics(name, cluster, Stream.concat(read, written));
     }
     return planAgainst(Optional.of(cluster), cluster.view(), manifest, isForced);
   }

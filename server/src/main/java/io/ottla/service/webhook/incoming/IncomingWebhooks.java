@@ -167,6 +167,7 @@ public final class IncomingWebhooks {
           ServingCluster cluster =
               resolver.topic(resolvedName, update.topic().orElseThrow()).cluster();
           audit.in(cluster.name());
+          resolver.requireSameTopics(clusterName, cluster, update.topic().stream());
           while (true) {
             ClusterView view = cluster.view();
             if (view.incomingWebhook(name).isPresent()) {
@@ -182,17 +183,25 @@ public final class IncomingWebhooks {
         });
   }
 
-  /** Updates a webhook. After a concurrent change, the update is applied to the new definition. */
-  public WebhookRef alter(ServingCluster cluster, String name, IncomingWebhookUpdate update) {
+  /**
+   * Updates a webhook. After a concurrent change, the update is applied to the new definition.
+   *
+   * @param clusterName the cluster that the request names
+   */
+  public WebhookRef alter(
+      Optional<String> clusterName,
+      ServingCluster cluster,
+      String name,
+      IncomingWebhookUpdate update) {
     var audit =
         AuditedOperation.begin(OperationType.INCOMING_WEBHOOK_ALTER, name).in(cluster.name());
     return audit.call(
         () -> {
           while (true) {
             ClusterView view = cluster.view();
-            if (view.incomingWebhook(name).isEmpty()) {
-              throw notFound(name);
-            }
+            String topic = view.incomingWebhook(name).orElseThrow(() -> notFound(name)).topic();
+            var added = update.topic().filter(other -> !other.equals(topic)).stream();
+            resolver.requireSameTopics(clusterName, cluster, added);
             IncomingWebhook webhook = preview(view, name, update);
             if (tryStore(cluster, view, webhook, audit)) {
               return new WebhookRef(cluster, webhook);

@@ -5848,7 +5848,8 @@ components:
       in: query
       description: |
         Omit it for the cluster that had the request's topic first or, in other requests, for the default cluster. Lists then cover all
-        clusters. No creation changes what its omission means. If the default cluster was deleted, the error is `400 cluster_required`.
+        clusters. No creation changes what its omission means. The error is `400 cluster_required` if the default cluster was deleted, or if
+        the request would use another cluster's topic than a publish with the same name.
       schema: {type: string}
     View:
       name: view

@@ -145,7 +145,9 @@ public final class IncomingWebhookRoutes {
     Fields fields = request.fields(IncomingWebhookFields.UPDATE.and(CLUSTER_FIELD));
     IncomingWebhookUpdate update = IncomingWebhookFields.parse(fields);
     WebhookRef ref = find(request, fields);
-    return reply(services.incomingWebhooks().alter(ref.cluster(), ref.webhook().name(), update));
+    String name = ref.webhook().name();
+    return reply(
+        services.incomingWebhooks().alter(fields.text("cluster"), ref.cluster(), name, update));
   }
 
   private Reply delete(Request request) {
