@@ -8,6 +8,7 @@ for_each_step() {
 
   "$step" lint qa/checks/build -Plint -Dtest='io/ottla/architecture/*Test,ConsoleTypesTest' -Dsurefire.failIfNoSpecifiedTests=false
   "$step" workflows qa/checks/workflows
+  "$step" alerts qa/checks/alerts
   "$step" site qa/checks/site
 
   "$step" tests-replication "${tests[@]}" -Dtest='io/ottla/replication/**/*Test'

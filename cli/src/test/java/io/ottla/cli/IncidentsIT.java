@@ -81,8 +81,8 @@ class IncidentsIT {
     try (FakeServer endpoint = FakeServer.start()) {
       Incidents.leaveRetries(api, endpoint);
 
-      List<String> ofWebhook = commandsFor("error: Webhook \"partner\" is failing.");
-      List<String> ofQueue = commandsFor("info: Queue \"shipping\" is retrying events.");
+      List<String> ofWebhook = commandsFor("error: Webhook \"partner\" is failing: ");
+      List<String> ofQueue = commandsFor("info: Queue \"shipping\" has 12 retrying jobs");
       assertThat(run(ofWebhook.getFirst())).containsPattern(Incidents.RETRIES + " .*500");
       assertThat(run(ofQueue.getFirst())).containsPattern(Incidents.RETRIES + " +warehouse");
       run(ofWebhook.getLast(), "--yes");
@@ -103,7 +103,7 @@ class IncidentsIT {
       throws IOException, InterruptedException {
     Incidents.leaveDeadLetters(api);
 
-    List<String> commands = commandsFor("warning: Queue \"mails\" has dead letters.");
+    List<String> commands = commandsFor("warning: Queue \"mails\" has 5 dead letters, most with ");
     assertThat(run(commands.getFirst()))
         .containsPattern("3 +" + Incidents.TEMPORARY_ERROR)
         .containsPattern("2 +" + Incidents.PERMANENT_ERROR);
@@ -113,7 +113,7 @@ class IncidentsIT {
     assertThat(Incidents.work(api, "mails", 3))
         .containsExactlyInAnyOrder("user 0", "user 2", "user 4");
 
-    assertThat(run("status")).contains("has dead letters.");
+    assertThat(run("status")).contains("has 2 dead letters with \"invalid address\".");
     run("job discard mails --yes --error", Incidents.PERMANENT_ERROR);
     awaitNoProblems();
   }

@@ -106,11 +106,16 @@ export function Problems({ cluster, type, name, version, healthyText }) {
       h(
         'ul',
         { class: 'problems', 'aria-label': 'Problems' },
-        shown.map((problem) => h(Entry, { key: `${problem.resource.cluster}/${problem.summary}`, problem })),
+        shown.map((problem) => h(Entry, { key: keyOf(problem), problem })),
       ),
     hidden > 0 && h('button', { type: 'button', class: 'plain link', onClick: () => setShowsAll(true) }, `Show ${pluralize(hidden, 'more problem')}`),
     showsAll && total > problems.length && h('p', { class: 'hint' }, `The server lists the ${problems.length} most urgent of ${number(total)}.`),
   ];
+}
+
+/** The summary of a queue, webhook or group changes with its numbers, which must not replace its entry. */
+function keyOf({ code, resource: { type, cluster, name }, summary }) {
+  return `${cluster}/${['queue', 'webhook', 'group'].includes(type) ? `${type}/${name}/${code}` : summary}`;
 }
 
 /** @param {{problem: !HealthProblem}} properties */

@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import static io.ottla.service.monitoring.ProblemAssertions.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -80,7 +81,10 @@ class ProviderTokensTest {
 
     JsonNode error = get(token, "/topic").expect(503);
     assertThat(error.required("retriable").asBoolean()).isTrue();
-    assertThat(problems()).contains("cannot_verify_tokens", ISSUER, "keys.json");
+    assertProblem(
+        "cannot_verify_tokens",
+        get(adminToken, "/problems").expect(200).findValuesAsString("code"));
+    assertThat(problems()).contains(ISSUER, "keys.json");
     assertThat(api.get("/health/ready").expect(200).toString())
         .contains("identity provider")
         .doesNotContain("keys.json");

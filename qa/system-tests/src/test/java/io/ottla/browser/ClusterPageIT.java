@@ -69,7 +69,7 @@ class ClusterPageIT {
     console.post("/queue/rejecting/ack", "{'reject':'" + lease + "'}", 200);
     console.open("");
 
-    console.problem("Queue \"rejecting\" has dead letters.").click();
+    console.problem("Queue \"rejecting\" has 1 dead letter").click();
 
     assertThat(console.rows("Dead jobs")).hasCount(1);
     assertThat(console.text("Unscanned")).hasCount(0);

@@ -281,8 +281,9 @@ final class ConsoleExtension
    * Waits for a problem, and locates its link. Shows the whole list, in which the problems that
    * other tests have left may come first.
    */
-  Locator problem(String summary) {
-    Locator link = link(summary);
+  Locator problem(String startOfSummary) {
+    Locator link =
+        page.getByRole(AriaRole.LINK, new Page.GetByRoleOptions().setName(startOfSummary));
     Locator showMore = page.locator(".problems + button");
     link.or(showMore).first().waitFor();
     // One script, because the button disappears if the list becomes short.

@@ -72,7 +72,7 @@ class EverydayTasksIT {
     console.open("");
 
     assertThat(console.stat("Lag of active groups")).hasText("6 events");
-    assertThat(console.link("Consumer group \"warehouse\" is lagging.")).hasCount(0);
+    assertThat(console.link("Consumer group \"warehouse\" is lagging by ")).hasCount(0);
     console.link("orders").click();
     console.page().locator(".tabs").getByText("Readers").click();
     assertThat(console.rows("Groups")).containsText(new String[] {"warehouse", "abandoned"});

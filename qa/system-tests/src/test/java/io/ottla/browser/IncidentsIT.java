@@ -76,16 +76,16 @@ class IncidentsIT {
     try (FakeServer endpoint = FakeServer.start()) {
       Incidents.leaveRetries(console.api(), endpoint);
       console.open("");
-      assertThat(console.problem("Webhook \"partner\" is failing.")).isVisible();
+      assertThat(console.problem("Webhook \"partner\" is failing: ")).isVisible();
       inspect("retries-overview");
 
-      console.problem("Webhook \"partner\" is failing.").click();
+      console.problem("Webhook \"partner\" is failing: ").click();
       assertThat(console.rows("Retrying jobs")).hasCount(Incidents.RETRIES);
       inspect("retries-webhook");
       runAllRetries();
       assertThat(console.stat("Delivered")).hasText(Integer.toString(Incidents.RETRIES));
       console.link("Overview").click();
-      console.problem("Queue \"shipping\" is retrying events.").click();
+      console.problem("Queue \"shipping\" has 12 retrying jobs").click();
       runAllRetries();
 
       assertThat(Incidents.work(console.api(), "shipping", Incidents.RETRIES))
@@ -108,7 +108,7 @@ class IncidentsIT {
     Incidents.leaveDeadLetters(console.api());
     console.open("");
 
-    console.problem("Queue \"mails\" has dead letters.").click();
+    console.problem("Queue \"mails\" has 5 dead letters, most with ").click();
     assertThat(console.rows("Errors")).hasCount(2);
     inspect("dead-letters");
     console

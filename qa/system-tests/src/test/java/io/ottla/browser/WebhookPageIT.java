@@ -106,7 +106,7 @@ class WebhookPageIT {
     assertThat(console.stat("Dead letters")).hasText("1");
     console.open("");
 
-    console.problem("Webhook \"broken\" has dead letters.").click();
+    console.problem("Webhook \"broken\" has ").click();
     assertThat(console.rows("Dead jobs")).hasCount(1);
     console.link("Attempts").click();
     console.click("Send a test");
@@ -133,7 +133,7 @@ class WebhookPageIT {
 
     assertThat(console.status()).hasText("Down");
     console.open("");
-    assertThat(console.problem("Webhook \"unreachable\" is down.")).isVisible();
+    assertThat(console.problem("Webhook \"unreachable\" is down: ")).isVisible();
     console.open("nowhere");
     console.api().delete("/webhook/unreachable?force=true").expect(204);
   }

@@ -121,7 +121,7 @@ final class Routes {
     routes.add(Route.of("GET", RouteTable.CONSOLE, console).allowAnonymous().onAnyNode());
     routes.add(Route.of("GET", "/console/{file}", console).allowAnonymous().onAnyNode());
     routes.add(
-        Route.listing("/metrics", new GetMetrics(services, counts))
+        Route.listing("/metrics", new GetMetrics(services, counts, warnings))
             .requires(new Permission.AllResources(DESCRIBE))
             .onAnyNodeEvenIfIsolated());
     for (Route route : routes) {

@@ -17,7 +17,6 @@ import java.util.Optional;
  * reads only memory. Stateless.
  */
 final class ClusterChecks {
-  /** The threshold of the alert rule for a lagging backup. */
   private static final Duration MAX_BACKUP_LAG = Duration.ofMinutes(5);
 
   private ClusterChecks() {}

@@ -64,7 +64,11 @@ public final class DescribeProblems {
    *
    * @param total the number of problems that were found, including those that are not listed
    */
-  public record ProblemList(List<HealthProblem> problems, int total) {}
+  public record ProblemList(List<HealthProblem> problems, int total) {
+    static ProblemList of(List<HealthProblem> all) {
+      return new ProblemList(all.stream().limit(MAX_LISTED).toList(), all.size());
+    }
+  }
 
   /** Creates the service for one principal, whose permissions are enforced by the resolver. */
   public DescribeProblems(
@@ -90,6 +94,11 @@ public final class DescribeProblems {
    * @param securityWarnings what is insecure about this server's configuration
    */
   public ProblemList list(ProblemScope scope, List<String> securityWarnings) {
+    return ProblemList.of(findAll(scope, securityWarnings));
+  }
+
+  /** Like {@link #list}, but without a limit on the number of problems. */
+  public List<HealthProblem> findAll(ProblemScope scope, List<String> securityWarnings) {
     if (scope.cluster().isPresent()) {
       resolver.cluster(scope.cluster());
     }
@@ -124,14 +133,14 @@ public final class DescribeProblems {
    * Merges the reports of each problem, and keeps those in the scope. A failed check may have
    * hidden a problem of the selected resources, so it is kept too.
    */
-  static ProblemList select(List<HealthProblem> problems, ProblemScope scope) {
+  static List<HealthProblem> select(List<HealthProblem> problems, ProblemScope scope) {
     Map<HealthProblem, HealthProblem> selected = new TreeMap<>(HealthProblem.BY_URGENCY);
     for (HealthProblem problem : problems) {
       if (problem.kind() == ProblemKind.NOT_CHECKED || scope.includes(problem.resource())) {
         selected.merge(problem, problem, HealthProblem::earlier);
       }
     }
-    return new ProblemList(selected.values().stream().limit(MAX_LISTED).toList(), selected.size());
+    return List.copyOf(selected.values());
   }
 
   private boolean hasDamagedCluster() {

@@ -58,7 +58,8 @@ public record HealthProblem(
    * @param name a node's id, the cluster's name for a backup, and empty for the deployment
    */
   public record Resource(ResourceType type, Optional<String> cluster, String name) {
-    static final Resource DEPLOYMENT = new Resource(ResourceType.DEPLOYMENT, Optional.empty(), "");
+    public static final Resource DEPLOYMENT =
+        new Resource(ResourceType.DEPLOYMENT, Optional.empty(), "");
 
     static Resource of(ResourceType type, String cluster, String name) {
       return new Resource(type, Optional.of(cluster), name);
@@ -84,6 +85,11 @@ public record HealthProblem(
         ProblemKind.NOT_CHECKED,
         Resource.ofCluster(cluster),
         "Some %s of cluster %s could not be checked.".formatted(resources, cluster));
+  }
+
+  /** Returns a number with its noun, for a summary. */
+  static String count(long number, String noun) {
+    return number + " " + noun + (number == 1 ? "" : "s");
   }
 
   /** Of two reports of one problem, returns the one with the earlier known start. */

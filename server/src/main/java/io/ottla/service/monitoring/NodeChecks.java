@@ -41,9 +41,6 @@ import java.util.stream.Stream;
 /**
  * Finds the problems that only one node can see: those of its process, disks and replicas, and of
  * the consumer groups that it coordinates. A check reads no files. Thread-safe.
- *
- * <p>The thresholds are those of the alert rules in {@code docs/monitoring/alerts.yml}, except that
- * a lagging group is reported earlier.
  */
 public final class NodeChecks {
   /** The maximum length of each list in a {@link NodeReport}. */
@@ -137,7 +134,9 @@ public final class NodeChecks {
             .forEach(replica -> replicaProblem(cluster.name(), replica).ifPresent(problems::add));
         overdueErasure(cluster.name(), erasureOverdue(cluster), deployment.clock().instant())
             .ifPresent(problems::add);
-        privileged.addAll(limitProblems(cluster));
+        Stream<StateUsage> usages =
+            DescribeLimits.localUsage(cluster).stream().map(DescribeLimits.GroupUsage::usage);
+        privileged.addAll(limitProblems(cluster.name(), usages));
       }
       if (scope.covers(ResourceType.GROUP, cluster.name())) {
         if (!addGroupDelays(cluster, scope, groups)) {
@@ -278,14 +277,13 @@ public final class NodeChecks {
   }
 
   /** The problems do not name the Raft group, so that those of one kind of state are merged. */
-  private static List<HealthProblem> limitProblems(Cluster cluster) {
-    return DescribeLimits.localUsage(cluster).stream()
-        .map(DescribeLimits.GroupUsage::usage)
+  static List<HealthProblem> limitProblems(String cluster, Stream<StateUsage> usages) {
+    return usages
         .filter(usage -> usage.used() > LIMIT_WARNING_FRACTION * usage.limit())
         .map(StateUsage::kind)
         .filter(kind -> !kind.evicts())
         .distinct()
-        .map(kind -> limitProblem(cluster.name(), kind))
+        .map(kind -> limitProblem(cluster, kind))
         .toList();
   }
 
@@ -313,7 +311,7 @@ public final class NodeChecks {
         if (lag.getValue().isEmpty()) {
           isComplete = false;
         } else if (lag.getValue().getAsLong() > 0) {
-          delayIn(cluster, group, lag.getKey()).ifPresent(delays::add);
+          delayIn(cluster, group, lag.getKey(), lag.getValue().getAsLong()).ifPresent(delays::add);
           isComplete &=
               !(group.hasActiveMembers() && timeLagSampler.hasFailed(cluster, group.name()));
         }
@@ -344,7 +342,8 @@ public final class NodeChecks {
   }
 
   /** Decides whether a group's uncommitted events in a topic are a problem. */
-  private Optional<GroupDelay> delayIn(Cluster cluster, Group group, String topic) {
+  private Optional<GroupDelay> delayIn(Cluster cluster, Group group, String topic, long lag) {
+    String events = "%s in topic \"%s\"".formatted(HealthProblem.count(lag, "event"), topic);
     ClockReading now = cluster.clock().now();
     Instant wallTime = Instant.ofEpochMilli(now.wallMs());
     if (group.hasActiveMembers()) {
@@ -358,7 +357,7 @@ public final class NodeChecks {
                       group.name(),
                       topic,
                       ProblemKind.GROUP_LAGGING,
-                      "is lagging",
+                      "is lagging by " + events,
                       oldest));
     }
     long idleMs = group.idleMs(now.guardedMs());
@@ -370,7 +369,7 @@ public final class NodeChecks {
                 group.name(),
                 topic,
                 ProblemKind.GROUP_WITHOUT_CONSUMERS,
-                "has lag and no consumers",
+                "has no consumers for " + events,
                 wallTime.minusMillis(idleMs)));
   }
 }

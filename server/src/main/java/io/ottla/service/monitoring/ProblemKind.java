@@ -111,7 +111,7 @@ public enum ProblemKind {
   /** Since: the last request of a worker. */
   NO_WORKERS(
       Severity.WARNING,
-      "Jobs are ready, but no worker has asked for one in the last minute. Start a worker."),
+      "Jobs are due, but no worker has asked for one in the last minute. Start a worker."),
   BLOCKED(
       Severity.WARNING,
       "A failed or scheduled event holds up the later events of its partition. Run it now, or"

@@ -12,6 +12,8 @@ import java.util.Optional;
  */
 public record ProblemScope(
     Optional<String> cluster, Optional<ResourceType> type, Optional<String> name) {
+  public static final ProblemScope ALL =
+      new ProblemScope(Optional.empty(), Optional.empty(), Optional.empty());
 
   /** Returns whether any resource of this type in this cluster can be selected. */
   boolean covers(ResourceType candidateType, String candidateCluster) {

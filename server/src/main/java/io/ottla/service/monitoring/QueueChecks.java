@@ -9,6 +9,8 @@ import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.WebhookState;
 import io.ottla.service.webhook.Webhooks;
+import io.ottla.state.queue.ErrorGroup;
+import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueActivity.LastSeen;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import java.time.Instant;
@@ -47,8 +49,8 @@ final class QueueChecks {
       WebhookState state = states.getOrDefault(queue.queue().id(), WebhookState.SENDING);
       try {
         QueueCounts counts = countsOf(queue, mayWait && isComplete);
-        QueueHealth health = QueueHealth.query(queue, counts);
-        problems.addAll(withFailedJobs(queue, counts, conditionOf(queue, health, state)));
+        QueueHealth health = QueueHealth.of(queue, counts);
+        problems.addAll(withFailedJobs(queue, counts, conditionOf(queue, counts, health, state)));
       } catch (ServiceException _) {
         if (queue.refresh().isPresent()) {
           isComplete = false;
@@ -85,31 +87,34 @@ final class QueueChecks {
       ServedQueue queue, QueueCounts counts, Optional<HealthProblem> condition) {
     List<HealthProblem> problems = new ArrayList<>(condition.stream().toList());
     if (counts.dead() > 0) {
+      String dead = withError(queue, JobState.DEAD, counts.dead(), "dead letter");
       problems.add(
-          problem(queue, ProblemKind.DEAD_LETTERS, "has dead letters")
+          problem(queue, ProblemKind.DEAD_LETTERS, "has " + dead)
               .withCommandOnResource("job list --state dead --by-error")
               .withCommandOnResource("job redrive --all"));
     }
     boolean explainsRetries =
         condition.map(HealthProblem::kind).filter(CAUSES_OF_RETRIES::contains).isPresent();
     if (counts.retrying() > 0 && !explainsRetries) {
-      problems.add(withRetryCommands(problem(queue, ProblemKind.RETRYING, "is retrying events")));
+      String predicate = "has " + retries(queue, counts);
+      problems.add(withRetryCommands(problem(queue, ProblemKind.RETRYING, predicate)));
     }
     return problems;
   }
 
   private static Optional<HealthProblem> conditionOf(
-      ServedQueue queue, QueueHealth health, WebhookState state) {
+      ServedQueue queue, QueueCounts counts, QueueHealth health, WebhookState state) {
     if (!health.isLoss() && state == WebhookState.DOWN) {
       return Optional.of(
-          problem(queue, ProblemKind.ENDPOINT_DOWN, "is down")
+          problem(queue, ProblemKind.ENDPOINT_DOWN, "is down: " + retries(queue, counts))
               .withSince(lastSeen(queue, LastSeen::acceptMs))
               .withCommandOnResource("webhook attempts")
               .withCommandOnResource("webhook test")
               .withCommandOnResource(RUN_RETRIES));
     }
     if (!health.isLoss() && state == WebhookState.THROTTLED) {
-      return Optional.of(described(queue, ProblemKind.THROTTLED, "is throttled"));
+      return Optional.of(
+          described(queue, ProblemKind.THROTTLED, "is throttled: " + unfinished(counts)));
     }
     return Optional.ofNullable(
         switch (health) {
@@ -118,22 +123,45 @@ final class QueueChecks {
           case FILTER_FAILING ->
               described(queue, ProblemKind.FILTER_FAILING, "has a failing filter");
           case PAUSED ->
-              problem(queue, ProblemKind.PAUSED, "is paused")
+              problem(queue, ProblemKind.PAUSED, "is paused: " + unfinished(counts))
                   .withCommandOnResource(commandGroupOf(queue) + " alter --no-paused");
           case SUSPENDED -> problem(queue, ProblemKind.SUSPENDED, "is suspended");
           case NO_WORKERS ->
-              described(queue, ProblemKind.NO_WORKERS, "has no workers")
+              described(queue, ProblemKind.NO_WORKERS, "has no workers: " + unfinished(counts))
                   .withSince(lastSeen(queue, LastSeen::workerMs));
-          case STALLED -> described(queue, ProblemKind.STALLED, "is stalled");
+          case STALLED ->
+              described(queue, ProblemKind.STALLED, "is stalled: " + unfinished(counts));
           case UNREADABLE ->
               described(queue, ProblemKind.UNREADABLE, "cannot read some of its events");
           case FAILING ->
-              withRetryCommands(problem(queue, ProblemKind.FAILING, "is failing"))
+              withRetryCommands(
+                      problem(queue, ProblemKind.FAILING, "is failing: " + retries(queue, counts)))
                   .withSince(lastSeen(queue, LastSeen::acceptMs));
-          case BLOCKED -> described(queue, ProblemKind.BLOCKED, "is blocked");
+          case BLOCKED ->
+              described(queue, ProblemKind.BLOCKED, "is blocked: " + unfinished(counts));
           // An open transaction is a problem of its topic.
           case DEAD_LETTERS, RETRYING, OPEN_TRANSACTION, OK -> null;
         });
+  }
+
+  private static String unfinished(QueueCounts counts) {
+    return HealthProblem.count(counts.unfinished(), "unfinished job");
+  }
+
+  private static String retries(ServedQueue queue, QueueCounts counts) {
+    return withError(queue, JobState.RETRYING, counts.retrying(), "retrying job");
+  }
+
+  /** Returns a text such as: 40 dead letters, most with "TypeError". */
+  private static String withError(ServedQueue queue, JobState state, long count, String noun) {
+    String jobs = HealthProblem.count(count, noun);
+    ErrorGroup leading = queue.leadingError(state).orElse(null);
+    if (leading == null) {
+      return jobs;
+    }
+    String share = 2 * leading.count() > count ? ", most" : ", some";
+    return "%s%s with \"%s\""
+        .formatted(jobs, leading.count() >= count ? "" : share, leading.error());
   }
 
   private static HealthProblem problem(ServedQueue queue, ProblemKind kind, String predicate) {

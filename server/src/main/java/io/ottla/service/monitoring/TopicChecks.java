@@ -53,8 +53,14 @@ final class TopicChecks {
     if (open.isEmpty()) {
       return List.of(notChecked(cluster));
     }
-    Instant latestStart = Instant.ofEpochMilli(cluster.clock().wallMs()).minus(MAX_TRANSACTION_AGE);
-    return open.get().stream()
+    return longTransactions(
+        cluster.name(), open.get(), Instant.ofEpochMilli(cluster.clock().wallMs()));
+  }
+
+  static List<HealthProblem> longTransactions(
+      String cluster, List<TransactionDescription> open, Instant now) {
+    Instant latestStart = now.minus(MAX_TRANSACTION_AGE);
+    return open.stream()
         .filter(transaction -> transaction.startedAt().isBefore(latestStart))
         .flatMap(
             transaction ->
@@ -65,11 +71,12 @@ final class TopicChecks {
         .toList();
   }
 
-  private static HealthProblem openTransaction(Cluster cluster, String topic, Instant since) {
+  private static HealthProblem openTransaction(String cluster, String topic, Instant since) {
     String summary = "The readers of topic \"%s\" wait for a transaction.".formatted(topic);
-    return HealthProblem.of(ProblemKind.OPEN_TRANSACTION, resourceOf(cluster, topic), summary)
+    return HealthProblem.of(
+            ProblemKind.OPEN_TRANSACTION, Resource.of(ResourceType.TOPIC, cluster, topic), summary)
         .withSince(Optional.of(since))
-        .withCommand("transaction list --cluster " + cluster.name());
+        .withCommand("transaction list --cluster " + cluster);
   }
 
   /** Checks the oldest running erasure of each topic, which is the first to complete. */

@@ -97,7 +97,7 @@ final class JobSearch {
       DeliveryRange next =
           history.isEmpty() ? range.slice(offset, range.end()) : one(range, offset);
       Optional<String> error = Job.lastErrorOf(next, history);
-      if (selector.error().isEmpty() || error.orElse("").contains(selector.error().get())) {
+      if (selector.matchesError(error.orElse(""))) {
         next = readsEvents ? one(range, offset) : next;
         Optional<Job> job =
             readsEvents ? readIfMatches(reader, page, jobs, offset) : Optional.empty();

@@ -1,6 +1,7 @@
 package io.ottla.service.queue;
 
 import io.ottla.content.filter.Filter;
+import io.ottla.state.queue.ErrorGroup;
 import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.nio.ByteBuffer;
@@ -62,7 +63,8 @@ public sealed interface JobSelector {
    * @param state a {@linkplain JobState#isTracked tracked} state
    * @param key the stored bytes of the event's key; must not be modified
    * @param filter must match the event. One that fails on an event does not select it
-   * @param error text that the job's {@linkplain Job#lastError last error} contains
+   * @param error text that the job's {@linkplain Job#lastError last error} contains, with or
+   *     without {@linkplain ErrorGroup#mask masking}
    */
   record Matching(
       Optional<JobState> state,
@@ -76,6 +78,12 @@ public sealed interface JobSelector {
     /** Returns these conditions for the jobs in one state. */
     public Matching in(JobState newState) {
       return new Matching(Optional.of(newState), key, filter, error);
+    }
+
+    boolean matchesError(String lastError) {
+      return error.isEmpty()
+          || lastError.contains(error.get())
+          || ErrorGroup.mask(lastError).contains(error.get());
     }
 
     /** Returns whether a condition depends on the event, and not only on the queue's state. */

@@ -9,6 +9,7 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.service.queue.JobSearch.Match;
 import io.ottla.service.queue.JobSelector.Matching;
+import io.ottla.state.queue.ErrorGroup;
 import io.ottla.state.queue.JobState;
 import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
@@ -42,7 +43,8 @@ public final class MatchingJobs {
   /**
    * The number of matching jobs in one page.
    *
-   * @param countByError by last error, which is empty for jobs without one
+   * @param countByError by {@linkplain ErrorGroup#mask masked} last error, which is empty for jobs
+   *     without one
    */
   public record Summary(
       Map<Optional<String>, Long> countByError,
@@ -81,9 +83,10 @@ public final class MatchingJobs {
     Map<Optional<String>, Long> counts = new HashMap<>();
     JobSearch.Sink sink =
         match -> {
-          boolean fits = counts.size() < MAX_ERRORS || counts.containsKey(match.lastError());
+          Optional<String> error = match.lastError().map(ErrorGroup::mask);
+          boolean fits = counts.size() < MAX_ERRORS || counts.containsKey(error);
           if (fits) {
-            counts.merge(match.lastError(), match.range().count(), Long::sum);
+            counts.merge(error, match.range().count(), Long::sum);
           }
           return fits;
         };

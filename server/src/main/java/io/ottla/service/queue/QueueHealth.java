@@ -6,7 +6,6 @@ import io.ottla.state.metadata.Queue.QueueSource;
 import io.ottla.state.queue.QueueActivity.LastSeen;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import java.util.Locale;
-import java.util.Optional;
 
 /** Summarizes the condition of a queue. The first constant that applies is reported. */
 public enum QueueHealth {
@@ -19,15 +18,19 @@ public enum QueueHealth {
   PAUSED,
   /** A node is in safe mode, and neither scans nor delivers. */
   SUSPENDED,
-  /** Jobs are ready, none is in flight, and no worker has asked for any for a minute. */
+  /** Jobs could be taken, none is in flight, and no worker has asked for any for a minute. */
   NO_WORKERS,
   /** Jobs that must wait fill the queue's share of memory, so it starts no others. */
   STALLED,
   /** The bucket has failed to supply offloaded jobs in the last minute. */
   UNREADABLE,
-  /** Jobs are retrying, and none was accepted for five minutes. */
+  /**
+   * Three jobs are retrying or one has failed three times, and none was accepted for five minutes.
+   */
   FAILING,
-  /** A failed or scheduled job holds up a partition of an ordered queue. */
+  /**
+   * A failed or scheduled job holds up a partition of an ordered queue, and other jobs are ready.
+   */
   BLOCKED,
   DEAD_LETTERS,
   RETRYING,
@@ -40,16 +43,18 @@ public enum QueueHealth {
   private static final long UNREADABLE_PERIOD_MS = 60_000;
   private static final long ACCEPT_PERIOD_MS = 300_000;
 
+  /** Fewer failed deliveries are ordinary, even if a quiet queue has accepted nothing since. */
+  private static final int MIN_FAILURES = 3;
+
   /**
-   * Evaluates a queue at the current time.
-   *
-   * @param lastSeen empty to skip the conditions that depend on it
+   * Evaluates a queue at the current time. Asks the leaders for what the counts do not show, and
+   * then fails if a partition has none.
    */
-  public static QueueHealth of(
-      ServedQueue served, QueueCounts counts, Optional<LastSeen> lastSeen, boolean isBlocked) {
+  public static QueueHealth of(ServedQueue served, QueueCounts counts) {
     Queue queue = served.queue();
     long nowMs = served.cluster().clock().wallMs();
-    LastSeen seen = lastSeen.orElse(new LastSeen(nowMs, nowMs, 0, 0));
+    boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;
+    LastSeen seen = dependsOnActivity ? served.lastSeen() : LastSeen.NONE;
     if (!served.hasTopic()) {
       return NO_TOPIC;
     }
@@ -70,7 +75,8 @@ public enum QueueHealth {
     if (served.cluster().safeMode().isOnAnyNode()) {
       return SUSPENDED;
     }
-    boolean needsWorker = queue.webhook().isEmpty() && counts.ready() > 0 && counts.inFlight() == 0;
+    boolean needsWorker =
+        queue.webhook().isEmpty() && counts.available() > 0 && counts.inFlight() == 0;
     if (needsWorker && nowMs - seen.workerMs() > WORKER_PERIOD_MS) {
       return NO_WORKERS;
     }
@@ -80,10 +86,10 @@ public enum QueueHealth {
     if (counts.unfinished() > 0 && nowMs - seen.unreadableMs() < UNREADABLE_PERIOD_MS) {
       return UNREADABLE;
     }
-    if (counts.retrying() > 0 && nowMs - seen.acceptMs() > ACCEPT_PERIOD_MS) {
+    if (nowMs - seen.acceptMs() > ACCEPT_PERIOD_MS && keepsFailing(served, counts, seen)) {
       return FAILING;
     }
-    if (isBlocked) {
+    if (counts.ready() > 0 && isBlocked(served)) {
       return BLOCKED;
     }
     if (counts.dead() > 0) {
@@ -95,16 +101,19 @@ public enum QueueHealth {
     return counts.unstable() > 0 ? OPEN_TRANSACTION : OK;
   }
 
-  /** Like {@link #of}, but asks the leaders for the other inputs, if the counts need them. */
-  public static QueueHealth query(ServedQueue served, QueueCounts counts) {
-    boolean isBlocked =
-        served.queue().settings().orderedByPartition()
-            && counts.unfinished() > 0
-            && served.failures().stream().anyMatch(each -> each.blocking().isPresent());
-    boolean dependsOnActivity = counts.unfinished() + counts.expired() + counts.dropped() > 0;
-    Optional<LastSeen> lastSeen =
-        dependsOnActivity ? Optional.of(served.lastSeen()) : Optional.empty();
-    return of(served, counts, lastSeen, isBlocked);
+  private static boolean keepsFailing(ServedQueue served, QueueCounts counts, LastSeen seen) {
+    if (counts.retrying() == 0) {
+      return false;
+    }
+    return counts.retrying() >= MIN_FAILURES
+        || served.failures().stream()
+            .flatMap(each -> each.recent().stream())
+            .anyMatch(each -> each.delivery() >= MIN_FAILURES && each.timeMs() > seen.acceptMs());
+  }
+
+  private static boolean isBlocked(ServedQueue served) {
+    return served.queue().settings().orderedByPartition()
+        && served.failures().stream().anyMatch(each -> each.blocking().isPresent());
   }
 
   /** Returns whether this condition loses work, so that no other state may hide it. */

@@ -234,10 +234,24 @@ public final class QueueView {
       return 1;
     }
     long due = countDeliverable(limit);
-    due += state.leased.countDue(nowMs, limit - due);
+    return Math.clamp(due + countDueRetries(limit - due), 1, limit);
+  }
+
+  /** Counts the events that workers could take now, given the untaken offsets without an event. */
+  private long countAvailable(long gaps) {
+    if (timeUntilDueMs() > 0) {
+      return 0;
+    }
+    long due = Math.min(countUnadmittedDue(NEVER) - gaps, admissibleEvents());
+    due = Math.max(0, due) + state.untried.countDue(nowMs, NEVER) + countDueRetries(NEVER);
+    return rules.ordered() ? Math.min(due, 1) : due;
+  }
+
+  /** Counts the events that takes can deliver again. May stop early at the limit. */
+  private long countDueRetries(long limit) {
+    long due = state.leased.countDue(nowMs, limit);
     due += state.retrying.countDue(nowMs, limit - due);
-    due += ifDue(nextSuspect()) == null ? 0 : 1;
-    return Math.clamp(due, 1, limit);
+    return due + (ifDue(nextSuspect()) == null ? 0 : 1);
   }
 
   /** Counts the events that takes can deliver for the first time. May stop early at the limit. */
@@ -402,8 +416,9 @@ public final class QueueView {
   public QueueCounts counts() {
     long ready = countUnadmittedDue(NEVER) + state.untried.countDue(nowMs, NEVER);
     long expiredLeases = state.leased.countDue(nowMs, NEVER);
+    long gaps = state.cursor.countGapsBelow(index, endOffset);
     return new QueueCounts(
-        Math.max(0, ready - state.cursor.countGapsBelow(index, endOffset)),
+        Math.max(0, ready - gaps),
         state.leased.eventCount() - expiredLeases,
         state.cursor.countBelow(index, endOffset)
             + requeued.eventCount()
@@ -420,7 +435,8 @@ public final class QueueView {
         state.discarded,
         scan().map(ScanView::counts).or(() -> ScanView.countsOfEarlierFilters(state)),
         countUntaken(stableOffset, logEndOffset),
-        isStalled() ? 1 : 0);
+        isStalled() ? 1 : 0,
+        countAvailable(gaps));
   }
 
   /** Counts the unfinished events and dead letters below an offset. */

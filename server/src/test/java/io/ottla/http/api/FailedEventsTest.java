@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -102,6 +103,7 @@ class FailedEventsTest {
     assertThat(problems.toString())
         .contains("is blocked at offset 0 of partition 0 of topic " + name)
         .doesNotContain("private");
+    awaitProblem("group_blocked", api, name);
     skip(0, 0).ok(200);
     assertThat(api.get("/problems?type=group&name=" + name).text()).doesNotContain("group_blocked");
   }

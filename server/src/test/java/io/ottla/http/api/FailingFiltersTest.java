@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.BeforeAll;
@@ -35,7 +36,7 @@ class FailingFiltersTest {
     assertThat(error.get("reason").asString()).isEqualTo("the event has no value.magnitude");
     assertThat(queue.awaitWarning("has no value.magnitude")).hasSize(1);
     queue.assertMetric("outcome='filter_error'", 3);
-    queue.assertMetric("condition='filter_failing'", 1);
+    awaitProblem("filter_failing", deployment.api(), queue.name());
 
     changeFilter("value.mag >= 5");
     queue.awaitFields("status=ok last_filter_error=");
@@ -65,7 +66,7 @@ class FailingFiltersTest {
     queue.publish((pair + ",").repeat(9) + pair);
 
     queue.awaitFields("status=filter_failing filter_errors=10 filtered=10");
-    queue.assertMetric("condition='filter_failing'", 1);
+    awaitProblem("filter_failing", deployment.api(), queue.name());
     queue.publish("{'key':'a','value':{'typo':1}}");
     queue.settleNext("accept");
     queue.awaitFields("status=ok");

@@ -294,15 +294,19 @@ class JobsTest {
     publish("a", "");
     assertThat(status()).isEqualTo("no_workers");
     post("ack", "'release':" + take("a") + IN_AN_HOUR).ok(200);
+    assertThat(status()).isEqualTo("retrying");
+    for (String id : List.of("c", "d")) {
+      publish(id, "");
+      post("ack", "'release':" + take(id) + IN_AN_HOUR).ok(200);
+    }
     assertThat(status()).isEqualTo("failing");
     publish("b", "");
     post("ack", "'accept':" + take("b")).ok(200);
     assertThat(status()).isEqualTo("retrying");
 
     JsonNode history = get("/history").ok(200);
-    for (String series : List.of("accepted", "failed")) {
-      assertThat(history.get(series).valueStream().mapToInt(JsonNode::asInt).sum()).isOne();
-    }
+    assertThat(history.get("accepted").valueStream().mapToInt(JsonNode::asInt).sum()).isOne();
+    assertThat(history.get("failed").valueStream().mapToInt(JsonNode::asInt).sum()).isEqualTo(3);
   }
 
   @Test

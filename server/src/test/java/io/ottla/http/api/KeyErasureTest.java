@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -389,6 +390,7 @@ class KeyErasureTest {
               () ->
                   assertThat(server.api().get("/problems?type=topic").ok(200).toString())
                       .contains("erasure_waiting", "ottla topic erasures --cluster c t"));
+      awaitProblem("erasure_waiting", server.api(), "t");
     }
     bucket.heal();
     try (var server = EmbeddedDeployment.open(data, new SystemDisk(), settings)) {

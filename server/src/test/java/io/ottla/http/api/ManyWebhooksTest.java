@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -42,10 +43,7 @@ class ManyWebhooksTest {
 
     assertThat(series("ottla_webhook_state", "queue=")).hasSizeBetween(200, 202);
     assertThat(series("ottla_queue_events", "\"work\"")).hasSize(5);
-    assertThat(series("ottla_queue_events", "\"rejected\""))
-        .singleElement()
-        .asString()
-        .endsWith("state=\"dead\"} 1.0");
+    awaitProblem("dead_letters", DEPLOYMENT.api(), "rejected");
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -37,6 +38,21 @@ record MetricsPage(Map<String, Family> families) {
     Api.Response response = api.get("/metrics");
     assertThat(response.status()).as(response.text()).isEqualTo(200);
     return parse(response.text());
+  }
+
+  /**
+   * Waits until a problem is exported for the resource of this name, which is empty for the
+   * deployment. {@code ProblemCoverageTest} looks for these calls.
+   */
+  static void awaitProblem(String code, Api api, String name) {
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(api.get("/metrics?names=ottla_problems").text().lines())
+                    .anyMatch(
+                        line ->
+                            line.contains("code=\"" + code + "\"")
+                                && line.contains("name=\"" + name + "\"")));
   }
 
   static MetricsPage parse(String text) {

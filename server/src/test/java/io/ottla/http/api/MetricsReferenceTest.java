@@ -53,6 +53,7 @@ class MetricsReferenceTest {
           "abs",
           "on",
           "by",
+          "without",
           "sum",
           "min",
           "max",
@@ -93,6 +94,7 @@ class MetricsReferenceTest {
             "{\"schemaType\":\"JSON\",\"schema\":\"{}\"}")
         .ok(200);
     api.send("PATCH", "/topic/liked", "{\"schema_validation\":\"plain\"}").ok(200);
+    api.send("PATCH", "/queue/q", "{\"paused\":true}").ok(200); // Makes it a problem.
     SERVER.services().kafkaMetrics().of("Fetch").recordError("OFFSET_OUT_OF_RANGE");
     SERVER.setPeerCertificateExpiry(Instant.EPOCH);
     api.get("/nothing").problem(404, "route_not_found");
@@ -103,6 +105,7 @@ class MetricsReferenceTest {
               families.putAll(MetricsPage.read(api).families());
               return families.containsKey("ottla_consumer_group_lag_seconds")
                   && families.containsKey("ottla_webhooks_waiting")
+                  && families.containsKey("ottla_problems")
                   && families.containsKey("ottla_queue_events");
             });
     InstantSource clock = InstantSource.system();

@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.awaitility.Awaitility.await;
@@ -96,6 +97,11 @@ class NodesTest {
     eventually(
         () -> nodes.api(stopped).post("/cluster/c1/brokers/" + stopped + "/start", "{}").ok(200));
     eventually(() -> nodes.api(stopped).get("/health/ready?scope=node").ok(200));
+    eventually( // The wrong clock of this fixture is its only other problem.
+        () ->
+            assertThat(nodes.api(stopped).get("/problems").ok(200).findValuesAsString("summary"))
+                .isNotEmpty()
+                .allMatch(summary -> summary.contains("the clock of node 3")));
   }
 
   @Test
@@ -255,6 +261,8 @@ class NodesTest {
     int third = survivor % 3 + 1;
     nodes.stop(third);
     eventually(() -> assertReportedAsNotChecked(third, survivor));
+    awaitProblem("node_unreachable", nodes.api(controller), "" + third);
+    eventually(() -> assertThat(metrics(survivor).families()).doesNotContainKey("ottla_problems"));
 
     nodes.stop(controller);
     // A stopping controller may have transferred its leadership to the survivor.
@@ -265,6 +273,7 @@ class NodesTest {
                     nodes.api(survivor).get("/health/ready").problem(503, "not_ready").toString())
                 .contains("this node is isolated"));
 
+    awaitProblem("no_controller", nodes.api(survivor), "");
     nodes.api(survivor).get("/health/ready?scope=node").problem(503, "not_ready");
     double before = metrics(survivor).value("ottla_forwarded_request_failures_total");
     JsonNode problem = nodes.api(survivor).get("/topic").problem(503, "no_leader");

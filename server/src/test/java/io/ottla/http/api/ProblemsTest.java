@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -72,6 +72,8 @@ class ProblemsTest {
     post("/ingest/hidden", "{}").ok(401);
 
     assertThat(namesSeenBy("admin")).contains("secret", "private", "hidden", "");
+    awaitProblem("group_lagging", api, "private");
+    awaitProblem("rejecting_requests", api, "hidden");
     assertThat(namesSeenBy("consume:private")).containsExactly("private");
     assertThat(namesSeenBy("consume:private@other")).isEmpty();
     assertThat(namesSeenBy("consume:other")).isEmpty();
@@ -84,15 +86,31 @@ class ProblemsTest {
     try {
       setFreeMegabytes(150);
       awaitCodes(cluster, "disk_low");
+      awaitProblem("disk_low", api, "c1");
 
       setFreeMegabytes(90);
       awaitCodes(cluster, "publishing_rejected");
+      awaitProblem("publishing_rejected", api, "c1");
 
       JsonNode since = api.get("/problems?" + cluster).ok(200).at("/problems/0/since");
       assertThat(since.isString()).isTrue();
     } finally {
       setFreeMegabytes(900);
       awaitCodes("type=cluster");
+    }
+  }
+
+  @Test
+  void fullDiskOfOneBrokerOfThreeIsAWarning(@TempDir Path directory) throws IOException {
+    var disk = new FaultInjectingDisk();
+    try (var three = EmbeddedDeployment.open(directory, disk)) {
+      three.api().post("/cluster", "{\"name\":\"c3\",\"num_brokers\":3}").ok(201);
+
+      disk.setSpace(
+          path ->
+              new DiskSpace(path.endsWith("broker-1") ? 90_000_000 : 900_000_000, 1_000_000_000));
+
+      awaitProblem("disk_full", three.api(), "c3");
     }
   }
 
@@ -123,6 +141,9 @@ class ProblemsTest {
       assertThat(codes("cluster=c10&type=queue&name=down")).containsExactly("not_checked");
       assertThat(codes("cluster=c10&type=group")).containsExactly("not_checked");
       assertThat(codes("cluster=c1")).doesNotContain("not_checked", "broker_down");
+      awaitProblem("cluster_unavailable", api, "c10");
+      awaitProblem("broker_down", api, "c10");
+      awaitProblem("not_checked", api, "c10");
     } finally {
       post("/cluster/c10/brokers/1/start", "{}").ok(200);
       awaitCodes("cluster=c10");
@@ -194,11 +215,10 @@ class ProblemsTest {
   }
 
   private static List<String> namesSeenBy(String permissions) {
-    var everything = new ProblemScope(Optional.empty(), Optional.empty(), Optional.empty());
     return server
         .services()
         .describeProblems(Permissions.parse(permissions))
-        .list(everything, List.of("insecure"))
+        .list(ProblemScope.ALL, List.of("insecure"))
         .problems()
         .stream()
         .map(problem -> problem.resource().name())

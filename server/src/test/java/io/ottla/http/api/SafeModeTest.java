@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -134,6 +135,8 @@ class SafeModeTest {
     assertThat(api.get("/metrics").text())
         .contains("ottla_safe_mode 1", "ottla_ready 0", "state=\"suspended\"")
         .doesNotContain("\"segment\"", "ottla_scrub_age_seconds{");
+    awaitProblem("node_not_ready", api, "1");
+    awaitProblem("suspended", api, "filtered");
   }
 
   private static MaintenanceStats statsOf(EmbeddedDeployment server) {

@@ -2,6 +2,7 @@ package io.ottla.http.api;
 
 import static io.ottla.http.api.TieredTopic.eventually;
 import static io.ottla.http.api.TieredTopic.valuesOf;
+import static io.ottla.service.monitoring.ProblemAssertions.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.backup.restore.BackupCopier;
@@ -221,8 +222,8 @@ class SecondServerTest {
 
       eventually(() -> assertThat(erasureMetric(api)).endsWith(" 1.0"));
       eventually(() -> assertThat(erasureWarning(api)).contains("ottla backup delete c-"));
-      assertThat(api.get("/problems").ok(200).findValuesAsString("code"))
-          .contains("backup_erasure_overdue");
+      assertProblem(
+          "backup_erasure_overdue", api.get("/problems").ok(200).findValuesAsString("code"));
 
       api.delete("/backup/c?force=true").ok(204);
       eventually(() -> assertThat(erasureMetric(api)).isEmpty());

@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static io.ottla.http.api.DamagedBucket.assertLostJobs;
 import static io.ottla.http.api.DamagedBucket.backUp;
 import static io.ottla.http.api.DamagedBucket.status;
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static io.ottla.http.api.TieredTopic.CLOSED_EVENTS;
 import static io.ottla.http.api.TieredTopic.EVENTS;
 import static io.ottla.http.api.TieredTopic.eventually;
@@ -119,6 +120,7 @@ class UnavailableRangeTest {
           assertThat(api.get("/queue/q").ok(200).required("status").asString())
               .isEqualTo("unreadable");
         });
+    awaitProblem("unreadable", api, "q");
   }
 
   @Test

@@ -41,7 +41,6 @@ class UnhandledEventsTest {
     queue.awaitFields("status=no_topic expired=3");
     queue.awaitWarning("expired=3");
     queue.assertMetric("outcome='expired'", 3);
-    queue.assertMetric("condition='no_topic'", 1);
     queue.send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
     queue.awaitFields("status=losing_events expired=3");
   }

@@ -1,5 +1,6 @@
 package io.ottla.http.api;
 
+import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -202,6 +203,7 @@ class WebhooksTest {
     assertThat(field("dead")).isEqualTo("0");
     assertThat(field("state")).isEqualTo("throttled");
     assertThat(api.get("/metrics").text()).contains(name + "\",state=\"throttled\"} 1");
+    awaitProblem("throttled", api, name);
     publish(3);
     awaitField("ready", "4");
     passTestMessage();
@@ -218,6 +220,7 @@ class WebhooksTest {
     HttpExchange firstProbe = nextRequest();
     assertThat(field("state")).isEqualTo("down");
     assertThat(api.get("/metrics").text()).contains(name + "\",state=\"down\"} 1");
+    awaitProblem("endpoint_down", api, name);
     publish(1);
 
     respond(firstProbe, 503);

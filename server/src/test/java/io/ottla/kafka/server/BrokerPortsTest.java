@@ -1,5 +1,6 @@
 package io.ottla.kafka.server;
 
+import static io.ottla.service.monitoring.ProblemAssertions.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -229,20 +230,20 @@ class BrokerPortsTest {
         .contains("port " + defaultPortSocket.getLocalPort() + " is in use");
     assertThat(openPorts(first)).isEmpty();
     await().until(() -> services.readiness().reasonsNotReady().isEmpty()); // HTTP still works
-    assertThat(problems()).anyMatch(summary -> summary.contains(first.kafkaError().orElseThrow()));
+    assertProblem("node_degraded", problemWith(first.kafkaError().orElseThrow()));
 
     defaultPortSocket.close();
     await().until(() -> !openPorts(describe("c1")).isEmpty());
     assertThat(describe("c1").kafkaError()).isEmpty();
     assertThat(describe("c1").kafkaAddress())
         .contains("kafka.test:" + defaultPortSocket.getLocalPort());
-    await().until(() -> problems().stream().noneMatch(summary -> summary.contains("Kafka")));
+    await().until(() -> problemWith("Kafka").isEmpty());
   }
 
-  private List<String> problems() {
-    var everything = new ProblemScope(Optional.empty(), Optional.empty(), Optional.empty());
-    var list = services.describeProblems(Permissions.ALL).list(everything, List.of());
-    return list.problems().stream().map(HealthProblem::summary).toList();
+  private Optional<HealthProblem> problemWith(String text) {
+    return services.describeProblems(Permissions.ALL).findAll(ProblemScope.ALL, List.of()).stream()
+        .filter(problem -> problem.summary().contains(text))
+        .findAny();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.ottla.service.monitoring;
 
+import static io.ottla.service.monitoring.ProblemAssertions.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.backup.BackupStatus;
@@ -7,6 +8,10 @@ import io.ottla.cluster.backup.BackupStatus.State;
 import io.ottla.service.monitoring.DescribeProblems.ProblemList;
 import io.ottla.service.monitoring.HealthProblem.Resource;
 import io.ottla.service.monitoring.HealthProblem.ResourceType;
+import io.ottla.service.transaction.DescribeTransactions.BlockedPartition;
+import io.ottla.service.transaction.DescribeTransactions.TransactionDescription;
+import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateUsage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,12 +24,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Random;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class HealthProblemTest {
-  private static final ProblemScope EVERYTHING =
-      new ProblemScope(Optional.empty(), Optional.empty(), Optional.empty());
-
   @Test
   void listKeepsTheMostUrgentProblemsInAnyOrderOfDiscovery() {
     List<HealthProblem> found = new ArrayList<>();
@@ -33,11 +36,11 @@ class HealthProblemTest {
     }
     found.add(ofQueue(ProblemKind.FAILING, "z"));
     found.add(HealthProblem.notChecked("c", "topics"));
-    ProblemList list = DescribeProblems.select(found, EVERYTHING);
+    ProblemList list = ProblemList.of(DescribeProblems.select(found, ProblemScope.ALL));
 
     Collections.shuffle(found, new Random(1));
 
-    assertThat(DescribeProblems.select(found, EVERYTHING)).isEqualTo(list);
+    assertThat(ProblemList.of(DescribeProblems.select(found, ProblemScope.ALL))).isEqualTo(list);
     assertThat(list.total()).isEqualTo(502);
     assertThat(list.problems())
         .hasSize(DescribeProblems.MAX_LISTED)
@@ -55,7 +58,8 @@ class HealthProblemTest {
             .toList();
 
     assertThat(reports).hasSize(3);
-    assertThat(DescribeProblems.select(reports, EVERYTHING).problems())
+    assertProblem("erasure_overdue", reports.stream().findFirst());
+    assertThat(DescribeProblems.select(reports, ProblemScope.ALL))
         .map(HealthProblem::since)
         .containsExactly(Optional.of(Instant.ofEpochSecond(70)));
   }
@@ -87,21 +91,50 @@ class HealthProblemTest {
     assertThat(failing.since()).isEmpty();
     assertThat(failing.toString()).doesNotContain("private");
     assertThat(ClusterChecks.backupProblem("c", current, 0)).isEmpty();
-    assertThat(ClusterChecks.backupProblem("c", current, 1).map(HealthProblem::kind))
-        .contains(ProblemKind.BACKUP_DAMAGED);
+    assertProblem("backup_damaged", ClusterChecks.backupProblem("c", current, 1));
+    assertProblem("backup_lagging", ClusterChecks.backupProblem("c", late, 0));
+    assertProblem("backup_failing", Optional.of(failing));
+  }
+
+  @Test
+  void limitIsNearAboveThreeQuartersUnlessItsKindIsRoutinelyFull() {
+    for (StateKind kind : StateKind.values()) {
+      assertThat(limitProblem(kind, 75)).isEmpty();
+      if (kind.evicts()) {
+        assertThat(limitProblem(kind, 100)).isEmpty();
+      } else {
+        assertProblem("limit_near", limitProblem(kind, 76));
+      }
+    }
+  }
+
+  private static Optional<HealthProblem> limitProblem(StateKind kind, long percent) {
+    var usage = new StateUsage(kind, percent, 100, List.of());
+    return NodeChecks.limitProblems("c", Stream.of(usage)).stream().findFirst();
+  }
+
+  @Test
+  void transactionIsAProblemAfterAMinute() {
+    var partitions = List.of(new BlockedPartition("t", 0, 0));
+    var open = List.of(new TransactionDescription(null, Instant.EPOCH, partitions));
+
+    assertThat(TopicChecks.longTransactions("c", open, Instant.ofEpochSecond(60))).isEmpty();
+    assertProblem(
+        "open_transaction",
+        TopicChecks.longTransactions("c", open, Instant.ofEpochSecond(61)).stream().findFirst());
   }
 
   @Test
   void replicaIsAProblemIfItIsStalledOrFarBehind() {
     assertThat(replicaProblem(10_000, false)).isEmpty();
-    assertThat(replicaProblem(10_001, false)).contains(ProblemKind.REPLICA_LAGGING);
-    assertThat(replicaProblem(0, true)).contains(ProblemKind.REPLICA_STALLED);
+    assertProblem("replica_lagging", replicaProblem(10_001, false));
+    assertProblem("replica_stalled", replicaProblem(0, true));
   }
 
-  private static Optional<ProblemKind> replicaProblem(long lag, boolean isStalled) {
+  private static Optional<HealthProblem> replicaProblem(long lag, boolean isStalled) {
     var replica =
         new ClusterStats.ReplicaStats(1, 3, true, false, 1, 0, 0, lag, isStalled, Duration.ZERO);
-    return NodeChecks.replicaProblem("c", replica).map(HealthProblem::kind);
+    return NodeChecks.replicaProblem("c", replica);
   }
 
   @Test

@@ -321,7 +321,7 @@ class DataGroupTransactionsTest {
             assertThat(leader.queryQueue(key, rules, ClockReading.of(nowMs), QueueView::counts))
                 .contains(
                     new QueueCounts(
-                        0, 0, 0, 0, 0, 0, 0, count, count, 0, 0, 0, Optional.empty(), 0, 0)));
+                        0, 0, 0, 0, 0, 0, 0, count, count, 0, 0, 0, Optional.empty(), 0, 0, 0)));
   }
 
   private QueueKey openQueueAt(long offset) throws IOException {

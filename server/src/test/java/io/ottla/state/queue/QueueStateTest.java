@@ -52,7 +52,8 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, 0, Optional.empty(), 0, 0));
+        .isEqualTo(
+            new QueueCounts(0, 0, 0, 0, 20, 30, 100, 0, 0, 0, 0, 0, Optional.empty(), 0, 0, 0));
   }
 
   @ParameterizedTest
@@ -106,7 +107,7 @@ class QueueStateTest {
 
     assertThat(worker.apply(take).delivered()).isEqualTo(first);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0));
+        .isEqualTo(new QueueCounts(7, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0, 7));
   }
 
   @Test
@@ -169,7 +170,8 @@ class QueueStateTest {
     assertThat(table.schedules().checkSchedule(TOPIC, 100)).isEmpty();
     worker.process(10, _ -> AckType.ACCEPT);
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0));
+        .isEqualTo(
+            new QueueCounts(0, 0, 1, 0, 0, 100, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0, 0));
   }
 
   @Test
@@ -219,7 +221,7 @@ class QueueStateTest {
     table.trim(TOPIC, 0, endOffset);
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, 0, Optional.empty(), 0, 0));
+        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 0, 0, 2, 3, 0, 0, 0, Optional.empty(), 0, 0, 0));
     assertThat(StateUsages.heapBytes(table)).isZero();
   }
 
@@ -364,7 +366,8 @@ class QueueStateTest {
     }
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0));
+        .isEqualTo(
+            new QueueCounts(0, 0, 0, 0, 0, 1000, 0, 0, 0, 0, 0, 0, Optional.empty(), 0, 0, 0));
   }
 
   @Test
@@ -495,7 +498,7 @@ class QueueStateTest {
     table.apply(worker.key, Opens.of(6, true, 1), 1, endOffset);
 
     assertThat(worker.counts())
-        .isEqualTo(new QueueCounts(4, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 3, Optional.empty(), 0, 0));
+        .isEqualTo(new QueueCounts(4, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 3, Optional.empty(), 0, 0, 4));
     QueueTable restarted = new QueueTable(() -> limits, () -> 10);
     restarted.load(table.toBytes());
     assertThat(restarted.lossesBySource()).containsEntry(1L, new QueueTable.Losses(1, 0, nowMs));

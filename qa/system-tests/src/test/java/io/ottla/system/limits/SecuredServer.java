@@ -44,7 +44,7 @@ final class SecuredServer implements AutoCloseable {
 
   /** The usage and the limit of one kind of state in one Raft group. */
   record Usage(long used, long limit) {
-    /** Returns whether the alert {@code OttlaStateNearLimit} would consider this usage high. */
+    /** Returns whether the problem {@code limit_near} would consider this usage high. */
     boolean isNearLimit() {
       return used > 0.75 * limit;
     }

@@ -11,7 +11,6 @@ import java.util.function.Consumer;
  * thread may read them.
  */
 final class WrongClocks {
-  /** The same limit as in the alert {@code OttlaClockWrong}. */
   private static final long MAX_ERROR_MS = 10_000;
 
   private final Consumer<String> log;

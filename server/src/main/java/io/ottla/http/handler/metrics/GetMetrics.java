@@ -19,7 +19,9 @@ import io.ottla.security.authorization.Permissions;
 import io.ottla.service.Services;
 import io.ottla.service.admin.AdministerFeatures;
 import io.ottla.service.monitoring.ClusterStats;
+import io.ottla.service.monitoring.HealthProblem;
 import io.ottla.service.monitoring.KafkaRequestMetrics;
+import io.ottla.service.monitoring.ProblemScope;
 import io.ottla.service.produce.ProduceMetrics;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.Webhooks;
@@ -48,6 +50,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,6 +58,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -64,9 +68,11 @@ import java.util.stream.Stream;
  */
 public final class GetMetrics implements RequestHandler {
   private static final KnownFields FIELDS = KnownFields.of(Set.of("names"));
+  private static final Duration PROBLEM_CHECK_TIMEOUT = Duration.ofSeconds(2);
 
   private final Services services;
   private final ServerCounts counts;
+  private final ProblemMetrics problems;
   private final Map<UUID, QueueOutcomeTotals> outcomesByCluster = new ConcurrentHashMap<>();
   private final ExpositionFormatWriter textWriter = PrometheusTextFormatWriter.create();
   private final ExpositionFormatWriter openMetricsWriter = OpenMetricsTextFormatWriter.create();
@@ -80,10 +86,29 @@ public final class GetMetrics implements RequestHandler {
    * Creates a handler.
    *
    * @param counts the counters of the HTTP server that runs it
+   * @param securityWarnings what is insecure about this server's configuration
    */
-  public GetMetrics(Services services, ServerCounts counts) {
+  public GetMetrics(
+      Services services, ServerCounts counts, Supplier<List<String>> securityWarnings) {
     this.services = services;
     this.counts = counts;
+    this.problems =
+        new ProblemMetrics(
+            () -> findProblems(services, securityWarnings.get()), PROBLEM_CHECK_TIMEOUT);
+  }
+
+  /** A check asks all nodes, so a node leaves it to the controller if it can reach one. */
+  private static List<HealthProblem> findProblems(Services services, List<String> warnings) {
+    boolean isLeftToController =
+        services
+            .statsCollector()
+            .nodes()
+            .map(Nodes::quorum)
+            .filter(quorum -> quorum.isControllerReachable() && !quorum.isController())
+            .isPresent();
+    return isLeftToController
+        ? List.of()
+        : services.describeProblems(Permissions.ALL).findAll(ProblemScope.ALL, warnings);
   }
 
   @Override
@@ -121,6 +146,9 @@ public final class GetMetrics implements RequestHandler {
     addVersions(scrape);
     scrape.add(Metric.READY, services.readiness().reasonsNotReady().isEmpty());
     scrape.add(Metric.SAFE_MODE, services.safeMode().isLocal());
+    if (names.isEmpty() || names.get().contains(Metric.HEALTH_PROBLEMS.fullName())) {
+      problems.addTo(scrape);
+    }
     addCertificates(scrape);
     addRequests(scrape);
     BackupMetrics.add(scrape, services.backups());

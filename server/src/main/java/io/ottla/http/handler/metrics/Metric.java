@@ -23,6 +23,16 @@ public enum Metric {
       "[stable] Always 1, with the server version as a label.",
       "version"),
   READY(GAUGE, "ottla_ready", "[stable] 1 if GET /health/ready succeeds, else 0."),
+  HEALTH_PROBLEMS(
+      GAUGE,
+      "ottla_problems",
+      "[experimental] The entries of GET /problems. Exported by the controller, and by nodes that"
+          + " reach none.",
+      "code",
+      "severity",
+      "cluster",
+      "type",
+      "name"),
   SAFE_MODE(GAUGE, "ottla_safe_mode", "[experimental] 1 if this server runs in safe mode, else 0."),
   CERTIFICATE_EXPIRY(
       GAUGE,
@@ -109,20 +119,12 @@ public enum Metric {
       "[stable] Longest time for which a job has been due and not in flight, or 0.",
       "cluster",
       "queue"),
-  QUEUE_STALLED(
+  QUEUE_AVAILABLE(
       GAUGE,
-      "ottla_queue_stalled_partitions",
-      "[experimental] Partitions in which undeliverable events prevent a queue from starting"
-          + " further jobs.",
+      "ottla_queue_available_jobs",
+      "[experimental] Jobs that workers could take now, including due retries. 0 while paused.",
       "cluster",
       "queue"),
-  QUEUE_CONDITION(
-      GAUGE,
-      "ottla_queue_condition",
-      "[stable] 1 if a queue or webhook has this condition: no_topic or filter_failing.",
-      "cluster",
-      "queue",
-      "condition"),
   QUEUE_OUTCOMES(
       COUNTER,
       "ottla_queue_outcomes_total",

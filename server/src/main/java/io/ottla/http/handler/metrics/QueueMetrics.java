@@ -2,12 +2,10 @@ package io.ottla.http.handler.metrics;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.queue.QueueHealth;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.webhook.WebhookState;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.queue.QueueState.QueueCounts;
-import io.ottla.state.queue.ScanView.ScanCounts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -23,8 +21,7 @@ import java.util.UUID;
  * counts, and only those that are available. Used once, by one thread.
  *
  * <p>The first {@link #MAX_NAMED} have their own series, queues before webhooks. The others are
- * aggregated as {@link Scrape#OTHER}. But for each condition with an alert on a count or a state,
- * the same number of them is named in that one series, so that the alert identifies them.
+ * aggregated as {@link Scrape#OTHER}.
  */
 final class QueueMetrics {
   /** The metrics that this class adds. */
@@ -33,15 +30,13 @@ final class QueueMetrics {
           Metric.WEBHOOK_STATE,
           Metric.QUEUE_EVENTS,
           Metric.QUEUE_OLDEST,
-          Metric.QUEUE_STALLED,
-          Metric.QUEUE_CONDITION,
+          Metric.QUEUE_AVAILABLE,
           Metric.QUEUE_OUTCOMES);
 
   private static final int MAX_NAMED = 200;
 
   private final Scrape scrape;
   private final ServingCluster cluster;
-  private final Map<String, Integer> countByCondition = new HashMap<>();
 
   QueueMetrics(Scrape scrape, ServingCluster cluster) {
     this.scrape = scrape;
@@ -66,16 +61,8 @@ final class QueueMetrics {
   private void addWebhookState(ServedQueue queue, String label, Webhooks webhooks) {
     if (queue.queue().webhook().isPresent()) {
       WebhookState state = webhooks.stateOnThisNode(queue.queue());
-      boolean isFailing = state == WebhookState.DOWN || state == WebhookState.THROTTLED;
-      String stateLabel = isFailing ? labelWith(state.text(), queue, label) : label;
-      scrape.add(Metric.WEBHOOK_STATE, 1, cluster.name(), stateLabel, state.text());
+      scrape.add(Metric.WEBHOOK_STATE, 1, cluster.name(), label, state.text());
     }
-  }
-
-  /** Returns the name of a queue that has a condition, or its usual label if too many have it. */
-  private String labelWith(String condition, ServedQueue queue, String usualLabel) {
-    int count = countByCondition.merge(condition, 1, Integer::sum);
-    return count <= MAX_NAMED ? queue.queue().name() : usualLabel;
   }
 
   private void addNamed(ServedQueue queue) {
@@ -111,25 +98,13 @@ final class QueueMetrics {
     addEvents(label, "in_flight", counts.inFlight());
     addEvents(label, "scheduled", counts.scheduled());
     addEvents(label, "retrying", counts.retrying());
-    addEvents(counts.dead() > 0 ? labelWith("dead", queue, label) : label, "dead", counts.dead());
-    addCondition(queue, label, QueueHealth.NO_TOPIC, !queue.hasTopic());
+    addEvents(label, "dead", counts.dead());
     if (counts.scan().isPresent() || counts.blocked() > 0) {
       addEvents(label, "blocked", counts.blocked());
     }
-    if (counts.scan().isPresent()) {
-      ScanCounts scan = counts.scan().get();
-      addEvents(label, "unscanned", scan.unscanned());
-      addCondition(queue, label, QueueHealth.FILTER_FAILING, counts.filterFails());
-    }
-    long stalled = counts.stalledPartitions();
-    String stalledLabel = stalled > 0 ? labelWith("stalled", queue, label) : label;
-    scrape.add(Metric.QUEUE_STALLED, stalled, cluster.name(), stalledLabel);
-  }
-
-  private void addCondition(ServedQueue queue, String label, QueueHealth health, boolean applies) {
-    String condition = health.publicName();
-    String name = applies ? labelWith(condition, queue, label) : label;
-    scrape.add(Metric.QUEUE_CONDITION, applies ? 1 : 0, cluster.name(), name, condition);
+    counts.scan().ifPresent(scan -> addEvents(label, "unscanned", scan.unscanned()));
+    long available = queue.queue().settings().paused() ? 0 : counts.available();
+    scrape.add(Metric.QUEUE_AVAILABLE, available, cluster.name(), label);
   }
 
   private void addEvents(String label, String state, long count) {

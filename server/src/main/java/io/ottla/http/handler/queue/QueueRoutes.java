@@ -106,8 +106,7 @@ public final class QueueRoutes {
           settings.paused(),
           queue.webhook().isPresent(),
           queue.owner().id(),
-          QueueHealth.of(
-              servedQueue, counts, Optional.of(lastSeen), !failures.blockedBy().isEmpty()),
+          servedQueue.awaitLeaders(served -> QueueHealth.of(served, counts)),
           Optional.of(lastSeen.workerMs())
               .filter(timeMs -> timeMs > 0 && queue.webhook().isEmpty())
               .map(Instant::ofEpochMilli),

@@ -74,7 +74,7 @@ final class WebhookSummary {
       lagByTopic.merge(webhook.cluster().name() + "/" + topic.name(), backlogOf(counts), Math::max);
       total = total.plus(counts);
     }
-    QueueHealth health = QueueHealth.query(webhook, total);
+    QueueHealth health = QueueHealth.of(webhook, total);
     String condition =
         state == WebhookState.SENDING || health.isLoss() ? health.publicName() : state.text();
     conditionsById.put(webhook.queue().id(), condition);

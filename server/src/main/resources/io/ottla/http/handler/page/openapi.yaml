@@ -3365,7 +3365,7 @@ paths:
           schema: {type: string}
         - name: error
           in: query
-          description: Text that their last error contains, case-sensitive
+          description: Text that their last error contains, case-sensitive. It may have `<n>` for numbers, as in a summary
           schema: {type: string}
         - name: all
           in: query
@@ -8413,7 +8413,7 @@ components:
         key: {description: 'Condition: the key of their events', type: string, minLength: 1}
         key_base64: {description: 'Alternative to `key`: its stored bytes', type: string, minLength: 1}
         filter: {description: 'Condition: a filter that their events match', type: string, minLength: 1}
-        error: {description: 'Condition: text that their last error contains, case-sensitive', type: string, minLength: 1}
+        error: {description: 'Condition: text that their last error contains, case-sensitive. It may have `<n>` for numbers, as in a summary', type: string, minLength: 1}
         all: {description: '`true` selects all jobs to which the operation applies', type: boolean}
         dry_run: {description: '`true` only counts the jobs that would be changed', type: boolean}
         cursor: {description: 'The `next_cursor` of the previous response, with the same conditions', type: [string, 'null']}
@@ -8443,7 +8443,7 @@ components:
         key: {description: 'Condition: the key of their events', type: string, minLength: 1}
         key_base64: {description: 'Alternative to `key`: its stored bytes', type: string, minLength: 1}
         filter: {description: 'Condition: a filter that their events match', type: string, minLength: 1}
-        error: {description: 'Condition: text that their last error contains, case-sensitive', type: string, minLength: 1}
+        error: {description: 'Condition: text that their last error contains, case-sensitive. It may have `<n>` for numbers, as in a summary', type: string, minLength: 1}
         all: {description: '`true` selects all jobs to which the operation applies', type: boolean}
         dry_run: {description: '`true` only counts the jobs that would be changed', type: boolean}
         cursor: {description: 'The `next_cursor` of the previous response, with the same conditions', type: [string, 'null']}
@@ -8504,7 +8504,7 @@ components:
       properties:
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         errors:
-          description: 'With `view=summary`: the number of jobs in this page for each last error, the most frequent first'
+          description: 'With `view=summary`: the number of jobs in this page for each last error, the most frequent first. Numbers and UUIDs are replaced with `<n>`, except HTTP statuses'
           type: array
           maxItems: 1000
           items:

@@ -17,8 +17,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -145,17 +143,5 @@ class StateBudgetTest {
     long seconds = 3 * limitBytes / IdWindow.HEAP_BYTES_PER_ID * 7 / 8 / idsPerSecond;
     long minutes = Math.max(seconds, TopicConfig.DEFAULT_MIN_ID_WINDOW_MS / 1000) / 60;
     return minutes < 60 ? minutes + " min" : minutes / 60 + " h";
-  }
-
-  @Test
-  void alertCoversEveryKindThatIsNotRoutinelyFull() throws IOException {
-    String excluded =
-        Stream.of(StateKind.values())
-            .filter(StateKind::evicts)
-            .map(StateKind::publicName)
-            .collect(Collectors.joining("|"));
-
-    assertThat(Files.readString(DOCS.resolve("monitoring/alerts.yml")))
-        .contains("ottla_state_used_bytes{kind!~\"" + excluded + "\"}");
   }
 }

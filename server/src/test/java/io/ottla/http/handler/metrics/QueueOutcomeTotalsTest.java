@@ -40,6 +40,6 @@ class QueueOutcomeTotalsTest {
 
   private static Optional<QueueCounts> expired(long count) {
     return Optional.of(
-        new QueueCounts(0, 0, 0, 0, 0, 0, 0, count, 0, 0, 0, 0, Optional.empty(), 0, 0));
+        new QueueCounts(0, 0, 0, 0, 0, 0, 0, count, 0, 0, 0, 0, Optional.empty(), 0, 0, 0));
   }
 }

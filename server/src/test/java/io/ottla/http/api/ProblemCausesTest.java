@@ -1,0 +1,311 @@
+package io.ottla.http.api;
+
+import static io.ottla.http.api.MetricsPage.awaitProblem;
+import static io.ottla.platform.memory.TestBudgets.withBrokers;
+import static io.ottla.platform.memory.TestBudgets.withStateBytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.cluster.runtime.TestDeployment;
+import io.ottla.cluster.runtime.TestTime;
+import io.ottla.cluster.serving.listener.ServerAddress;
+import io.ottla.http.server.HttpServer;
+import io.ottla.http.server.TestHttpConfigs;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.storage.bucket.MemoryStore;
+import io.ottla.storage.bucket.TestBucketSettings;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * Tests that problems are exported when their causes are present, and not under ordinary use. In
+ * requests, {@code $} stands for the name of the test's topic and queue.
+ */
+@Tag("merge")
+@Execution(ExecutionMode.SAME_THREAD)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+class ProblemCausesTest {
+  private static final AtomicLong NOW_MS = new AtomicLong(1_800_000_000_000L);
+  private static final String IN_AN_HOUR = ",'delay_ms':3600000";
+
+  @AutoClose private static EmbeddedDeployment server;
+  private static Api api;
+  private String name;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws IOException {
+    var clock = new TestTime(NOW_MS::get);
+    var memory = MemoryBudget.ofHeap(1L << 30);
+    var settings =
+        EmbeddedDeployment.settings(Duration.ofMillis(100))
+            .withBucket(TestBucketSettings.of(new MemoryStore(), Duration.ofMillis(100)))
+            .withMemory(withStateBytes(withBrokers(memory, 1), 2_100_000));
+    var address =
+        new ServerAddress("127.0.0.1", 8080, TestDeployment.kafkaWithoutDefaultPort("127.0.0.1"));
+    var config =
+        TestDeployment.config(
+            List.of(directory),
+            address,
+            new SystemDisk(),
+            clock,
+            settings,
+            DiskReserve.automatic());
+    Deployment deployment = Deployment.open(config, Optional::empty);
+    server =
+        new EmbeddedDeployment(
+            deployment,
+            TestHttpConfigs.loopback(),
+            EmbeddedDeployment.startServices(deployment, clock, Map.of()));
+    api = server.api();
+    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+    server.disableKafkaPorts();
+  }
+
+  @BeforeEach
+  void createTopic(TestInfo test) {
+    name = test.getTestMethod().orElseThrow().getName();
+    post("/topic", "{'name':'$','partitions':2}");
+  }
+
+  @Test
+  @Order(1) // The other tests leave problems.
+  void ordinaryUseIsNoErrorOrWarning() {
+    createQueue(",'order':'partition'");
+    post(
+        "/incoming-webhook",
+        "{'name':'$','topic':'$','verification':'github','secret':'0123456789abcdef'}");
+    publish(",'timestamp':1000000000000");
+    ack("accept", "");
+    advance(Duration.ofMinutes(10));
+    assertNoErrorOrWarning();
+
+    String consumer = "'topics':['$'],'group':'new','from':'latest','session_timeout_ms':3600000";
+    post("/consumer", "{" + consumer + "}");
+    advance(Duration.ofMinutes(10));
+    assertNoErrorOrWarning();
+
+    post("/topic", "{'name':'jobs','partitions':2}");
+    name = "jobs";
+    createQueue(",'order':'partition'");
+    post("/events", "{'topic':'jobs','partition':0,'value':1" + IN_AN_HOUR + "}");
+    post("/events", "{'topic':'jobs','partition':1,'value':1}");
+    ack("release", ",'delay_ms':0");
+    ack("release", IN_AN_HOUR);
+    advance(Duration.ofMinutes(10));
+    assertNoErrorOrWarning();
+    awaitProblem("retrying", api, name);
+  }
+
+  @Test
+  void queueWhoseLastWorkerHasDiedHasNoWorkers() {
+    createQueue(",'lease_ms':2000");
+    publish("");
+    take();
+
+    advance(Duration.ofSeconds(70));
+
+    assertThat(get("/queue/$").get("status").asString()).isEqualTo("no_workers");
+    assertThat(summaries()).contains("Queue \"$\" has no workers: 1 unfinished job.");
+    awaitProblem("no_workers", api, name);
+    assertThat(availableJobs()).isOne();
+  }
+
+  @Test
+  void availableJobsAreThoseThatWorkersCouldTakeNow() {
+    createQueue("");
+    List.of("", "", "", "", "", IN_AN_HOUR).forEach(this::publish);
+    String soon = take();
+    ack("release", IN_AN_HOUR);
+    take();
+    post("/queue/$/ack", "{'release':'%s','delay_ms':0}".formatted(soon));
+
+    assertThat(availableJobs()).isEqualTo(3);
+    api.send("PATCH", "/queue/" + name, "{\"paused\":true}").ok(200);
+    assertThat(availableJobs()).isZero();
+    awaitProblem("paused", api, name);
+  }
+
+  @Test
+  void orderedQueueHasOneJobAvailableUntilItIsBlocked() {
+    createQueue(",'order':'partition'");
+    publish("");
+    publish("");
+    assertThat(availableJobs()).isOne();
+
+    ack("release", IN_AN_HOUR);
+    advance(Duration.ofMinutes(2));
+
+    assertThat(availableJobs()).isZero();
+    awaitProblem("blocked", api, name);
+  }
+
+  @Test
+  void queueIsFailingOnceAJobHasFailedThreeTimes() {
+    createQueue("");
+    publish("");
+    ack("release", ",'delay_ms':0");
+    ack("release", ",'delay_ms':0");
+
+    ack("release", IN_AN_HOUR + ",'reason':'status 503'");
+
+    awaitProblem("failing", api, name);
+    assertThat(summaries()).contains("Queue \"$\" is failing: 1 retrying job with \"status 503\".");
+  }
+
+  @Test
+  void errorsThatDifferInNumbersAreOneGroup() {
+    createQueue("");
+    for (String reason : List.of("no order 7", "status 404", "no order 1234", "no order 99")) {
+      publish("");
+      ack("reject", ",'reason':'" + reason + "'");
+    }
+
+    assertThat(get("/queue/$/jobs?state=dead&view=summary").findValuesAsString("error"))
+        .containsExactly("no order <n>", "status 404");
+    assertThat(summaries()).contains("Queue \"$\" has 4 dead letters, most with \"no order <n>\".");
+    awaitProblem("dead_letters", api, name);
+    assertThat(post("/queue/$/discard", "{'error':'no order 7'}").get("count").asInt()).isOne();
+    assertThat(post("/queue/$/discard", "{'error':'order <n>'}").get("count").asInt()).isEqualTo(2);
+  }
+
+  @Test
+  void queueThatHasLostItsTopicAndJobsSaysSo() {
+    createQueue("");
+    publish("");
+
+    api.delete("/topic/" + name + "?force=true").ok(204);
+    awaitProblem("no_topic", api, name);
+
+    post("/topic", "{'name':'$','partitions':1}");
+    awaitProblem("losing_events", api, name);
+  }
+
+  @Test
+  void groupWithEventsAndWithoutConsumersIsListed() {
+    String consumer = "{'topics':['$'],'group':'$','from':'earliest','auto_commit':false}";
+    long id = post("/consumer", consumer).get("consumer_id").asLong();
+    publish("");
+    String cursor = get("/events?wait_ms=50000&consumer_id=" + id).get("cursor").asString();
+    post("/offset", "{'consumer_id':%d,'cursor':'%s'}".formatted(id, cursor));
+    api.delete("/consumer/" + id).ok(204);
+
+    publish("");
+    await() // A background task notes when the group became empty.
+        .until(
+            () -> {
+              advance(Duration.ofSeconds(1));
+              return !summaries().isEmpty();
+            });
+
+    awaitProblem("group_without_consumers", api, name);
+    assertThat(summaries())
+        .contains("Consumer group \"$\" has no consumers for 1 event in topic \"$\".");
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE) // It fills the memory of queues.
+  void queueWhoseBlockedJobsFillItsMemoryIsStalled() {
+    createQueue(",'order':'key','lease_ms':3600000");
+    String pair = "{'key':'a','value':1,'partition':0},{'key':'b','value':1,'partition':0}";
+    for (int i = 0; i < 10; i++) {
+      post("/events?topic=$", "[" + String.join(",", Collections.nCopies(500, pair)) + "]");
+    }
+
+    take();
+    take();
+
+    awaitProblem("stalled", api, name);
+  }
+
+  @Test
+  void clusterWithoutItsDirectoryIsOffline(@TempDir Path directory) throws IOException {
+    try (var first = EmbeddedDeployment.open(directory)) {
+      first.api().post("/cluster", "{\"name\":\"c2\",\"num_brokers\":1}").ok(201);
+    }
+
+    new SystemDisk().deleteTree(directory.resolve("c2"));
+
+    try (var second = EmbeddedDeployment.open(directory)) {
+      awaitProblem("cluster_offline", second.api(), "1");
+    }
+  }
+
+  @Test
+  void serverThatAnyoneCanReachIsInsecure(@TempDir Path directory) throws IOException {
+    try (var open = EmbeddedDeployment.open(directory, HttpServer.Security.none("0.0.0.0"))) {
+      awaitProblem("insecure", open.api(), "");
+    }
+  }
+
+  /** Waits, because the backup lags for a moment after the clock has moved. */
+  private static void assertNoErrorOrWarning() {
+    await()
+        .untilAsserted(
+            () -> {
+              assertThat(api.get("/problems").text()).doesNotContain("\"error\"", "\"warning\"");
+              assertThat(api.get("/metrics?names=ottla_problems").text())
+                  .doesNotContain("\"error\"", "\"warning\"");
+            });
+  }
+
+  private static void advance(Duration time) {
+    NOW_MS.addAndGet(time.toMillis());
+  }
+
+  private void createQueue(String settings) {
+    post("/queue", "{'name':'$','topics':['$']" + settings + "}");
+  }
+
+  private void publish(String fields) {
+    post("/events", "{'topic':'$','partition':0,'value':1" + fields + "}");
+  }
+
+  private String take() {
+    return post("/queue/$/take", "{'wait_ms':50000,'max_events':1}").required("lease").asString();
+  }
+
+  private void ack(String type, String fields) {
+    post("/queue/$/ack", "{'%s':'%s'%s}".formatted(type, take(), fields));
+  }
+
+  private double availableJobs() {
+    return MetricsPage.read(api).value("ottla_queue_available_jobs", "queue", name);
+  }
+
+  private List<String> summaries() {
+    return get("/problems?name=$").findValuesAsString("summary").stream()
+        .map(summary -> summary.replace(name, "$"))
+        .toList();
+  }
+
+  private JsonNode get(String path) {
+    return api.get(path.replace("$", name)).ok(200);
+  }
+
+  private JsonNode post(String path, String body) {
+    var response = api.post(path.replace("$", name), body.replace("$", name).replace('\'', '"'));
+    return response.ok(response.status() == 201 ? 201 : 200);
+  }
+}
