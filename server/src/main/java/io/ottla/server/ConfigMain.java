@@ -53,6 +53,7 @@ public final class ConfigMain implements Callable<Integer> {
     try {
       Configuration configuration =
           Configuration.read(spec.commandLine().getParseResult(), System.getenv());
+      new ServerFiles("config", spec).checkTokens(configuration);
       checkFiles(configuration);
       PrintWriter out = spec.commandLine().getOut();
       configuration.toYamlLines().forEach(out::println);

@@ -73,6 +73,7 @@ public final class Main implements Callable<Integer> {
             configuration.withDataDirectory(
                 TemporaryMode.createDataDirectory(), TemporaryMode.FLAG);
       }
+      new ServerFiles("serve", spec).checkAll(configuration);
       Logging.install(configuration);
     } catch (InvalidConfigurationException e) {
       return e.report(spec.commandLine().getErr());

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /**
  * Entry point of {@code ./ottla recover}. Exits with 0 if the report or recovery completes, with 1
@@ -34,6 +36,8 @@ import picocli.CommandLine.Option;
       "Stability: experimental."
     })
 public final class RecoverMain implements Callable<Integer> {
+  @Spec private CommandSpec spec;
+
   @Option(
       names = "--data-dir",
       paramLabel = "DIR",
@@ -123,11 +127,16 @@ public final class RecoverMain implements Callable<Integer> {
     return new CommandLine(new RecoverMain()).execute(arguments);
   }
 
-  @Override
-  public Integer call() {
+  private OfflineRecovery open() throws IOException {
     List<Path> absolutePaths =
         dataDirectories.stream().map(path -> path.toAbsolutePath().normalize()).toList();
-    try (var recovery = OfflineRecovery.open(absolutePaths, new SystemDisk(), Clock.systemUTC())) {
+    new ServerFiles("recover", spec).checkData(absolutePaths);
+    return OfflineRecovery.open(absolutePaths, new SystemDisk(), Clock.systemUTC());
+  }
+
+  @Override
+  public Integer call() {
+    try (var recovery = open()) {
       if (mode == null) {
         recovery.report().forEach(System.out::println);
         return 0;

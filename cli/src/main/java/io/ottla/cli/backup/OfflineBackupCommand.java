@@ -178,7 +178,11 @@ abstract class OfflineBackupCommand extends ConsoleCommand {
 
     @Override
     RestorePointSummary run(
-        ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress) {
+        ObjectStore store, Optional<String> name, Optional<Instant> at, RestoreProgress progress)
+        throws IOException {
+      if (destination instanceof BucketUrl.Directory(Path directory)) {
+        owners().check(directory);
+      }
       try (ObjectStore target = destination.open()) {
         return BackupCopier.copy(store, target, name, at, progress, _ -> {});
       }

@@ -1,9 +1,12 @@
 package io.ottla.cli.terminal;
 
+import io.ottla.platform.disk.OwnerCheck;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
 
 /**
  * Base class of all commands. picocli creates a command and sets its options, and {@link #call}
@@ -15,6 +18,7 @@ import picocli.CommandLine.Command;
     optionListHeading = "%n",
     usageHelpAutoWidth = true)
 public abstract class ConsoleCommand implements Callable<Integer> {
+  @Spec private CommandSpec commandSpec;
   private @Nullable Console console;
 
   /** Sets the console. Must be called before the command runs. */
@@ -25,5 +29,10 @@ public abstract class ConsoleCommand implements Callable<Integer> {
   /** Returns the console for data and messages. */
   protected final Console console() {
     return Objects.requireNonNull(console, "the command has no console");
+  }
+
+  /** Returns the check that must precede a write to a server's files. */
+  protected final OwnerCheck owners() {
+    return new OwnerCheck(commandSpec.root().commandLine().getParseResult().originalArgs());
   }
 }

@@ -71,6 +71,7 @@ public final class CertsCommand extends ConsoleCommand {
           "--client requires a NAME other than server and cannot be used with --host; example:"
               + " ./ottla certs --client shop");
     }
+    owners().checkWithDirectory(directory.resolve(name + "-key.pem"));
     if (!mayCreateAuthority && !Files.exists(directory.resolve("ca.pem"))) {
       throw CommandFailure.failed(
           directory.toAbsolutePath()

@@ -4,6 +4,7 @@ import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.client.admin.NewToken;
 import io.ottla.client.admin.TokenDescription;
 import io.ottla.client.admin.TokenLimits;
+import io.ottla.platform.disk.OwnerCheck;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.RateLimits;
@@ -31,13 +32,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class FileTokenAdmin implements TokenAdmin {
   private final Tokens tokens;
+  private final OwnerCheck owners;
 
-  FileTokenAdmin(Path file) {
+  FileTokenAdmin(Path file, OwnerCheck owners) {
+    this.owners = owners;
     this.tokens = new Tokens(new TokenFile(new SystemDisk(), file), Clock.systemUTC());
   }
 
   @Override
   public TokenDescription create(NewToken newToken) throws IOException {
+    owners.checkWithDirectory(tokens.file().path());
     try {
       Permissions permissions =
           new Permissions(
@@ -95,6 +99,7 @@ final class FileTokenAdmin implements TokenAdmin {
 
   @Override
   public void revoke(String name) throws IOException {
+    owners.checkWithDirectory(tokens.file().path());
     try {
       tokens.revoke(name);
     } catch (ServiceException e) {
