@@ -32,6 +32,7 @@ const TABS = [
 
 /** A topic with its events, its partitions and its settings. */
 export function Topic({ cluster, name, tab = '' }) {
+  const hasErasures = canOperate() && name !== '__consumer_offsets';
   return h(
     View,
     {
@@ -43,7 +44,7 @@ export function Topic({ cluster, name, tab = '' }) {
     h(Tabs, {
       label: `Topic ${name}`,
       base: ['topic', cluster, name],
-      tabs: TABS.filter(([path]) => (path !== 'produce' || canProduce(cluster, name)) && (path !== 'erasures' || canOperate())),
+      tabs: TABS.filter(([path]) => (path !== 'produce' || canProduce(cluster, name)) && (path !== 'erasures' || hasErasures)),
       current: tab,
     }),
     tab === '' && h(Events, { cluster, topic: name }),
@@ -54,7 +55,7 @@ export function Topic({ cluster, name, tab = '' }) {
       h(Traffic, { key: 'traffic', query: { cluster, topic: name } }),
     ],
     tab === 'schema' && h(TopicSchema, { cluster, name }),
-    tab === 'erasures' && canOperate() && h(Erasures, { cluster, topic: name }),
+    tab === 'erasures' && hasErasures && h(Erasures, { cluster, topic: name }),
     tab === 'settings' && h(Settings, { cluster, name }),
   );
 }

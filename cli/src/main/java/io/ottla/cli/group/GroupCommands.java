@@ -148,7 +148,7 @@ public final class GroupCommands {
       Table table = new Table("CONSUMER", "ACTIVE", "PARTITIONS");
       for (GroupDescription.Member member : group.members()) {
         table.addRow(
-            member.consumerId(),
+            member.consumerId() == null ? member.memberId() : member.consumerId(),
             member.active() ? "yes" : "no",
             member.assignment().stream().map(String::valueOf).collect(Collectors.joining(" ")));
       }

@@ -23,10 +23,10 @@ record Features(int level, int availableLevel, List<NodeSupport> nodes, String j
    */
   record NodeSupport(int id, @Nullable String version, @Nullable Integer maxLevel) {
     static NodeSupport of(Fields fields) {
-      return fields.optionalText("version") != null
-          ? new NodeSupport(
-              fields.integer("id"), fields.text("version"), fields.integer("max_level"))
-          : new NodeSupport(fields.integer("id"), null, null);
+      return new NodeSupport(
+          fields.integer("id"),
+          fields.optionalText("version"),
+          fields.optionalInteger("max_level"));
     }
   }
 

@@ -36,16 +36,22 @@ public record GroupDescription(
   /**
    * A member of a consumer group. Immutable.
    *
-   * @param consumerId the consumer id
+   * @param memberId the member id, unique in the group
+   * @param consumerId the consumer id; null for a Kafka client
    * @param clientId the client id set by the consumer; null if none
    * @param active false if the consumer's session has expired
    * @param assignment the partitions assigned to the consumer
    */
   public record Member(
-      long consumerId, @Nullable String clientId, boolean active, List<TopicPartition> assignment) {
+      String memberId,
+      @Nullable Long consumerId,
+      @Nullable String clientId,
+      boolean active,
+      List<TopicPartition> assignment) {
     private static Member of(Fields fields) {
       return new Member(
-          fields.number("consumer_id"),
+          fields.text("member_id"),
+          fields.optionalNumber("consumer_id"),
           fields.optionalText("client_id"),
           fields.flag("active"),
           fields.objects("assignment", Fields::partition));

@@ -289,7 +289,8 @@ class OttlaAdminTest {
     assertThat(groups).extracting(GroupListing::activeMembers).containsExactly(1);
     assertThat(group.members())
         .containsExactly(
-            new GroupDescription.Member(7, null, true, List.of(new TopicPartition("liked", 0))));
+            new GroupDescription.Member(
+                "7", 7L, null, true, List.of(new TopicPartition("liked", 0))));
     assertThat(group.partitions())
         .containsExactly(new PartitionProgress("liked", 0, 7L, 5L, null, 9L, 9L, 9L, null));
   }
