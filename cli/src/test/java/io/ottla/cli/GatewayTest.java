@@ -92,7 +92,7 @@ class GatewayTest {
           shell.server.stub("GET /topic/liked", 200, _ -> Shell.TOPIC);
           return "{\"code\":\"unauthenticated\",\"retriable\":false}";
         });
-    Files.writeString(directory.resolve("next"), "new\n");
+    Files.writeString(directory.resolve("next"), "\uFEFFnew\r\n");
 
     Result result =
         shell.withEnv("OTTLA_ACCESS_TOKEN_FILE", file.toString()).run("topic", "describe", "liked");

@@ -22,7 +22,7 @@ class IncomingWebhookCommandsTest {
       Shell.Result result =
           shell.runWithInput(
               "",
-              "s3cret\n",
+              "\uFEFFs3cret\r\n",
               "incoming-webhook",
               "alter",
               "ci",

@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits a byte stream into lines at a delimiter. If the delimiter is a line feed, a preceding
- * carriage return is treated as part of the terminator. Not thread-safe.
+ * carriage return is treated as part of the terminator. A leading UTF-8 byte order mark is dropped,
+ * unless there is no delimiter. Not thread-safe.
  */
 final class InputSplitter {
   private static final int INITIAL_BUFFER_BYTES = 64 * 1024;
   private static final int MAX_LINE_BYTES = 16 * 1024 * 1024;
   private static final int MAGIC_BYTES = 10;
+  private static final byte[] BYTE_ORDER_MARK = HexFormat.of().parseHex("efbbbf");
 
   /** Decompression commands, keyed by a regex for the file format's magic bytes in hex. */
   private static final Map<String, String> DECOMPRESS_COMMANDS =
@@ -55,6 +57,11 @@ final class InputSplitter {
   byte @Nullable [] next() throws IOException {
     int searchFrom = position;
     while (true) {
+      if (bytesConsumed == 0 && delimiter.length > 0 && startsWithByteOrderMark()) {
+        position = BYTE_ORDER_MARK.length;
+        bytesConsumed = position;
+        searchFrom = position;
+      }
       int index = delimiter.length == 0 ? -1 : indexOfDelimiter(searchFrom);
       if (index >= 0) {
         return takeTerminatedLine(index);
@@ -68,6 +75,11 @@ final class InputSplitter {
         return hasLastLine ? takeLine(limit, limit) : null;
       }
     }
+  }
+
+  private boolean startsWithByteOrderMark() {
+    int length = BYTE_ORDER_MARK.length;
+    return Arrays.equals(buffer, 0, Math.min(limit, length), BYTE_ORDER_MARK, 0, length);
   }
 
   private int indexOfDelimiter(int searchFrom) {
@@ -94,7 +106,7 @@ final class InputSplitter {
   private byte[] takeLine(int endIndex, int nextPosition) {
     byte[] line = Arrays.copyOfRange(buffer, position, endIndex);
     if (lineCount == 0 && isLineFeed) {
-      rejectIfCompressed(line);
+      rejectIfEncoded(line);
     }
     bytesConsumed += nextPosition - position;
     position = nextPosition;
@@ -103,12 +115,17 @@ final class InputSplitter {
   }
 
   /**
-   * Rejects input that starts with the magic bytes of a compression format, because splitting it
-   * into lines would publish garbage.
+   * Rejects input that starts with the magic bytes of a compression format or of UTF-16, because
+   * splitting it into lines would publish garbage.
    */
-  private static void rejectIfCompressed(byte[] firstLine) {
+  private static void rejectIfEncoded(byte[] firstLine) {
     String hexPrefix =
         HexFormat.of().formatHex(firstLine, 0, Math.min(firstLine.length, MAGIC_BYTES));
+    if (hexPrefix.matches("(fffe|feff).*")) {
+      throw CommandFailure.failed(
+          "the input is UTF-16, so nothing was sent: pipe it through `iconv -f UTF-16 -t UTF-8`,"
+              + " or send it as one value with --whole");
+    }
     DECOMPRESS_COMMANDS.forEach(
         (magic, command) -> {
           if (hexPrefix.matches(magic + ".*")) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cli.terminal.CommandFailure;
 import io.ottla.cli.terminal.Console;
+import io.ottla.platform.disk.ByteOrderMark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ final class SecretFile {
   static String read(String file, Console console) {
     try (InputStream in = file.equals("-") ? console.in() : Files.newInputStream(Path.of(file))) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-      String secret = new String(bytes, UTF_8).strip();
+      String secret = ByteOrderMark.strip(new String(bytes, UTF_8)).strip();
       if (secret.isEmpty() || bytes.length > MAX_BYTES) {
         throw CommandFailure.usage("--secret-file must contain a secret of at most 4 KiB");
       }

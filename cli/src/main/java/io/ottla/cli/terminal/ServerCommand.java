@@ -1,6 +1,7 @@
 package io.ottla.cli.terminal;
 
 import io.ottla.client.ServerAddress;
+import io.ottla.platform.disk.ByteOrderMark;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ public abstract class ServerCommand extends ConsoleCommand {
 
   private static String readToken(Path file) {
     try {
-      return Files.readString(file).strip();
+      return ByteOrderMark.strip(Files.readString(file)).strip();
     } catch (NoSuchFileException e) {
       throw new UncheckedIOException("file not found: " + file, e);
     } catch (IOException e) {

@@ -28,6 +28,25 @@ class InputSplitterTest {
   }
 
   @Test
+  void dropsALeadingByteOrderMarkUnlessTheInputIsOneValue() throws IOException {
+    assertThat(split("\uFEFFada:1\r\n\uFEFFb", "\n")).containsExactly("ada:1", "\uFEFFb");
+    assertThat(split("\uFEFFa;b", ";")).containsExactly("a", "b");
+    assertThat(split("\uFEFF", "\n")).isEmpty();
+    assertThat(split("\uFEFFa", "")).containsExactly("\uFEFFa");
+  }
+
+  @Test
+  void rejectsLinesInUtf16() {
+    for (var charset : List.of(StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+      var in = new ByteArrayInputStream("\uFEFFada:1\r\n".getBytes(charset));
+
+      assertThatThrownBy(new InputSplitter(in, new byte[] {'\n'})::next)
+          .isInstanceOf(CommandFailure.class)
+          .hasMessageContaining("iconv -f UTF-16 -t UTF-8");
+    }
+  }
+
+  @Test
   void supportsArbitraryDelimiter() throws IOException {
     assertThat(split("a\nb\0c\0", "\0")).containsExactly("a\nb", "c");
     assertThat(split("a--b-c---d", "--")).containsExactly("a", "b-c", "-d");

@@ -1,6 +1,6 @@
 package io.ottla.security.tls;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -102,7 +102,7 @@ public final class Pem {
    * @throws IOException if the file is unreadable or contains no such key
    */
   public static PrivateKey readPrivateKey(Path file) throws IOException {
-    String text = Files.readString(file, US_ASCII);
+    String text = Files.readString(file, ISO_8859_1);
     Matcher blocks = BLOCK.matcher(text);
     while (blocks.find()) {
       if (blocks.group(1).endsWith(PRIVATE_KEY)) {

@@ -296,7 +296,7 @@ class JwtAuthenticatorTest {
     assertCannotCheck(() -> keys.verify(token));
     assertThat(keys.outage().orElseThrow().isPartial()).isFalse();
 
-    Files.writeString(file, publicKeys());
+    Files.writeString(file, "\uFEFF" + publicKeys());
     keys.refresh();
     assertThat(keys.verify(token)).isTrue();
     assertThat(keys.outage()).isEmpty();

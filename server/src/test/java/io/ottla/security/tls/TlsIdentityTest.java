@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.security.Principal;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,20 @@ class TlsIdentityTest {
     keyManager.replace(read("shop"));
 
     assertThat(keyManager.getCertificateChain(alias)).startsWith(original.certificate());
+  }
+
+  @Test
+  void filesMayBeginWithAByteOrderMarkAndBeConcatenated() throws IOException {
+    CertifiedKey original = read("server");
+    for (String name : List.of("server.pem", "server-key.pem")) {
+      Path file = directory.resolve(name);
+      Files.writeString(file, ("\uFEFF" + Files.readString(file)).repeat(2));
+    }
+
+    assertThat(read("server").key()).isEqualTo(original.key());
+    assertThat(Pem.readCertificates(directory.resolve("server.pem")))
+        .filteredOn(original.certificate()::equals)
+        .hasSize(2);
   }
 
   @Test

@@ -58,6 +58,16 @@ class TokensTest {
   }
 
   @Test
+  void fileMayBeginWithAByteOrderMark() throws Exception {
+    create("first");
+    Files.writeString(file.path(), "\uFEFF" + Files.readString(file.path()));
+
+    create("second");
+
+    assertThat(Files.readString(file.path())).contains("first", "second");
+  }
+
+  @Test
   void fileOmitsSecretAndIsReadableOnlyByOwner() throws Exception {
     Permissions permissions = Permissions.of(List.of(Grant.parse("produce:orders-*")));
     CreatedToken created = tokens.create("web", permissions, Optional.of(Duration.ofDays(30)));

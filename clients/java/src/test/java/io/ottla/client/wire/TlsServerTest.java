@@ -68,7 +68,7 @@ class TlsServerTest {
     certificate =
         Files.writeString(
             directory.resolve("server.pem"),
-            "-----BEGIN CERTIFICATE-----\n" + encoded + "\n-----END CERTIFICATE-----\n");
+            "\uFEFF-----BEGIN CERTIFICATE-----\n" + encoded + "\n-----END CERTIFICATE-----\n");
   }
 
   @BeforeEach
