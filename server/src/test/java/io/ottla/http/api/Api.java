@@ -44,7 +44,7 @@ final class Api {
      */
     JsonNode problem(int expectedStatus, String code) {
       assertThat(status).as(text).isEqualTo(expectedStatus);
-      assertThat(contentType).isEqualTo("application/problem+json");
+      assertThat(contentType).isEqualTo("application/problem+json; charset=utf-8");
       JsonNode problem = json();
       assertThat(problem.get("code").asString()).as(text).isEqualTo(code);
       assertThat(problem.get("status").asInt()).isEqualTo(expectedStatus);
@@ -120,7 +120,7 @@ final class Api {
     try (var api = new io.ottla.testkit.Api(URI.create("http://127.0.0.1:" + port.getAsInt()))) {
       var outcome = api.awaitRestore(new io.ottla.testkit.Api.Reply(202, started));
       String type = outcome.status() == 201 ? "application/json" : "application/problem+json";
-      return new Response(outcome.status(), type, outcome.body().toString());
+      return new Response(outcome.status(), type + "; charset=utf-8", outcome.body().toString());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {

@@ -93,7 +93,7 @@ class StreamsTest {
 
     try (LineStream lines = openNdjson("/events?topic=" + topic)) {
       assertThat(lines.status()).isEqualTo(200);
-      assertThat(lines.header("Content-Type")).contains("application/x-ndjson");
+      assertThat(lines.header("Content-Type")).contains("application/x-ndjson; charset=utf-8");
       long consumer = Long.parseLong(lines.header("Ottla-Consumer-Id").orElseThrow());
       List<JsonNode> events = new ArrayList<>();
       Optional<String> line = lines.readLine(HangTimeout.DURATION);
@@ -166,7 +166,7 @@ class StreamsTest {
     String consumer;
 
     try (EventSource source = openSse("/events?topic=" + topic, "")) {
-      assertThat(source.header("Content-Type")).contains("text/event-stream");
+      assertThat(source.header("Content-Type")).contains("text/event-stream; charset=utf-8");
       assertThat(source.header("Cache-Control")).contains("no-store");
       Event preamble = source.readBlock(HangTimeout.DURATION).orElseThrow();
       assertThat(preamble.data()).isEmpty();

@@ -385,7 +385,8 @@ class HttpConformanceTest {
 
     Response response = exchange.only();
     assertThat(response.status()).as(response.body()).isEqualTo(testCase.status);
-    assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
+    assertThat(response.header("Content-Type"))
+        .isEqualTo("application/problem+json; charset=utf-8");
     assertThat(response.body()).contains("\"detail\":", "\"status\":" + testCase.status);
     assertThat(exchange.closed()).isTrue();
     assertThat(HANDLED).hasValue(handledBefore);

@@ -657,7 +657,8 @@ class HttpEdgeCasesTest {
 
   private static void assertProblem(Response response, int status) {
     assertThat(response.status()).as(response.head()).isEqualTo(status);
-    assertThat(response.header("Content-Type")).isEqualTo("application/problem+json");
+    assertThat(response.header("Content-Type"))
+        .isEqualTo("application/problem+json; charset=utf-8");
     assertThat(response.body())
         .contains("\"type\":", "\"title\":", "\"detail\":", "\"code\":", "\"retriable\":")
         .contains("\"status\":" + status)
