@@ -48,6 +48,7 @@ class PackageDependenciesTest {
           allow("platform.json", "platform.memory"),
           allow("platform.memory"),
           allow("platform.metrics"),
+          allow("platform.net"),
           allow("platform.quantity"),
           allow("platform.result"),
           allow("platform.stability"),
@@ -89,12 +90,12 @@ class PackageDependenciesTest {
           allow(
               "http",
               "platform.concurrent platform.http platform.memory platform.metrics platform.result",
-              "platform.yaml",
+              "platform.net platform.yaml",
               "security storage.bucket storage.record replication.rpc state content cluster"
                   + " service"),
           allow(
               "kafka",
-              "platform.concurrent platform.memory platform.metrics platform.result",
+              "platform.concurrent platform.memory platform.metrics platform.net platform.result",
               "security storage.record replication.api state cluster service"),
           allow(
               "server",
@@ -321,8 +322,8 @@ class PackageDependenciesTest {
     "org.pcollections, state.metadata state.schema",
     "org.postgresql, benchmarks",
     "org.eclipse.jetty, http.wire http.proxy http.server",
-    "org.slf4j, platform.concurrent platform.time security storage.bucket storage.catalog"
-        + " storage.index storage.log storage.record storage.segment replication"
+    "org.slf4j, platform.concurrent platform.net platform.time security storage.bucket"
+        + " storage.catalog storage.index storage.log storage.record storage.segment replication"
         + " state.datagroup cluster service http kafka server",
     "org.sqlite, storage.catalog",
     "org.xerial.snappy, storage.record",

@@ -5,6 +5,7 @@ import io.ottla.http.wire.connection.ClientConnection;
 import io.ottla.http.wire.response.ForwardedResponse;
 import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.memory.ConnectionSlots;
+import io.ottla.platform.net.Ipv6Loopback;
 import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -134,12 +135,12 @@ final class HttpListener implements AutoCloseable {
   }
 
   private void start() throws Exception {
-    add(connector, config.port());
+    bind(connector, config.port());
     ServerConnector ingest = null;
     if (config.ingestPort().isPresent()) {
       ingest = new ClientConnector(connectionFactories());
       ingest.setName(RequestAdapter.INGEST_CONNECTOR);
-      add(ingest, config.ingestPort().getAsInt());
+      bind(ingest, config.ingestPort().getAsInt());
     }
     server.addBean(new NetworkConnectionLimit(config.maxConnections(), server.getConnectors()));
     RequestAdapter adapter =
@@ -154,13 +155,19 @@ final class HttpListener implements AutoCloseable {
     }
   }
 
-  private void add(ServerConnector added, int requestedPort) {
-    added.setHost(config.host());
-    added.setPort(requestedPort);
-    added.setAcceptQueueSize(BACKLOG);
-    added.setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
-    added.setIdleTimeout(config.limits().idleTimeout().toMillis());
-    server.addConnector(added);
+  private void bind(ServerConnector first, int requestedPort) throws IOException {
+    first.setHost(config.host());
+    first.setPort(requestedPort);
+    first.setAcceptQueueSize(BACKLOG);
+    server.addConnector(first);
+    first.open();
+    var ipv6 = Ipv6Loopback.bind(config.host(), first.getLocalPort(), BACKLOG);
+    if (ipv6.isPresent()) {
+      ServerConnector second = new ClientConnector(connectionFactories());
+      second.setName(first.getName());
+      server.addConnector(second);
+      second.open(ipv6.get());
+    }
   }
 
   private Server newServer() {
@@ -248,6 +255,8 @@ final class HttpListener implements AutoCloseable {
   public void close() {
     try {
       server.stop();
+      // A server that has not started does not close its ports.
+      server.getBeans(ServerConnector.class).forEach(ServerConnector::close);
     } catch (Exception e) {
       LOG.warn("failed to stop the HTTP listener", e);
     }
@@ -263,7 +272,7 @@ final class HttpListener implements AutoCloseable {
     private final ThreadFactory virtualThreads = Thread.ofVirtual().name("http-request").factory();
 
     Threads() {
-      super(8, 2);
+      super(12, 2);
       setName("http");
       setReservedThreads(0);
       setVirtualThreadsExecutor(this::startVirtualThread);
@@ -297,6 +306,8 @@ final class HttpListener implements AutoCloseable {
   private final class ClientConnector extends ServerConnector {
     ClientConnector(ConnectionFactory... factories) {
       super(server, 1, 1, factories);
+      setAcceptedSendBufferSize(SEND_BUFFER_BYTES);
+      setIdleTimeout(config.limits().idleTimeout().toMillis());
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.wire.PlaintextTransportLayer;
 import io.ottla.kafka.wire.TlsTransportLayer;
 import io.ottla.kafka.wire.TransportLayer;
+import io.ottla.platform.net.Ipv6Loopback;
 import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -13,10 +14,11 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,29 +45,34 @@ public final class KafkaListener implements AutoCloseable {
   private static final long DRAIN_POLL_NANOS = Duration.ofMillis(5).toNanos();
   private static final long ACCEPT_BACKOFF_NANOS = Duration.ofMillis(100).toNanos();
 
-  private final ServerSocketChannel channel;
+  private final List<ServerSocketChannel> channels;
   private final int port;
   private final ListenerBroker broker;
   private final KafkaServerContext context;
   private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
-  private final CompletableFuture<Boolean> acceptorExit = new CompletableFuture<>();
+  private final Semaphore acceptorExits = new Semaphore(0);
   private volatile boolean closed;
   private volatile long shutdownNanos;
 
   private KafkaListener(
-      ServerSocketChannel channel, int port, ListenerBroker broker, KafkaServerContext context) {
-    this.channel = channel;
+      List<ServerSocketChannel> channels,
+      int port,
+      ListenerBroker broker,
+      KafkaServerContext context) {
+    this.channels = List.copyOf(channels);
     this.port = port;
     this.broker = broker;
     this.context = context;
   }
 
-  /** Starts to accept connections on a bound, blocking channel, and takes ownership of it. */
+  /** Starts to accept connections on the channels of {@link #bind}, and takes ownership of them. */
   static KafkaListener start(
-      ListenerBroker broker, ServerSocketChannel channel, KafkaServerContext context) {
-    int port = channel.socket().getLocalPort();
-    KafkaListener listener = new KafkaListener(channel, port, broker, context);
-    Thread.ofVirtual().name("kafka-port-" + port).start(listener::runAcceptor);
+      ListenerBroker broker, List<ServerSocketChannel> channels, KafkaServerContext context) {
+    int port = channels.getFirst().socket().getLocalPort();
+    KafkaListener listener = new KafkaListener(channels, port, broker, context);
+    for (ServerSocketChannel channel : channels) {
+      Thread.ofVirtual().name("kafka-port-" + port).start(() -> listener.runAcceptor(channel));
+    }
     return listener;
   }
 
@@ -73,13 +80,16 @@ public final class KafkaListener implements AutoCloseable {
    * Binds a port, or an ephemeral one for 0. Connections wait in its backlog until they are
    * accepted.
    */
-  static ServerSocketChannel bind(String host, int port) throws IOException {
+  static List<ServerSocketChannel> bind(String host, int port) throws IOException {
     if (port > KafkaPorts.MAX_PORT) {
       throw new IOException("the highest port is " + KafkaPorts.MAX_PORT);
     }
     ServerSocketChannel channel = ServerSocketChannel.open();
     try {
-      return channel.bind(new InetSocketAddress(host, port), BACKLOG);
+      channel.bind(new InetSocketAddress(host, port), BACKLOG);
+      return Ipv6Loopback.bind(host, channel.socket().getLocalPort(), BACKLOG)
+          .map(ipv6 -> List.of(channel, ipv6))
+          .orElse(List.of(channel));
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
@@ -96,15 +106,15 @@ public final class KafkaListener implements AutoCloseable {
     return closed;
   }
 
-  private void runAcceptor() {
+  private void runAcceptor(ServerSocketChannel channel) {
     try {
-      acceptLoop();
+      acceptLoop(channel);
     } finally {
-      acceptorExit.complete(true);
+      acceptorExits.release();
     }
   }
 
-  private void acceptLoop() {
+  private void acceptLoop(ServerSocketChannel channel) {
     while (!closed) {
       try {
         open(channel.accept());
@@ -161,9 +171,13 @@ public final class KafkaListener implements AutoCloseable {
       closed = true;
     }
     try {
-      channel.close();
+      for (ServerSocketChannel channel : channels) {
+        channel.close();
+      }
       connections.forEach(KafkaConnection::initiateShutdown); // frees a slot for a waiting acceptor
-      acceptorExit.join(); // the port stays bound until a blocked accept has returned
+      // The port stays bound until a blocked accept has returned.
+      acceptorExits.acquireUninterruptibly(channels.size());
+      acceptorExits.release(channels.size());
     } catch (IOException e) {
       LOG.warn("failed to close listener: port={}", port, e);
     }

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
 import java.time.Duration;
 import java.util.AbstractCollection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -110,9 +111,9 @@ public final class KafkaServer implements AutoCloseable {
    * @throws IOException if the port is in use
    */
   public KafkaListener listen(ListenerBroker broker, int port) throws IOException {
-    ServerSocketChannel channel = KafkaListener.bind(context.config().host(), port);
+    List<ServerSocketChannel> channels = KafkaListener.bind(context.config().host(), port);
     listeners.removeIf(KafkaListener::isClosed);
-    KafkaListener listener = KafkaListener.start(broker, channel, context);
+    KafkaListener listener = KafkaListener.start(broker, channels, context);
     listeners.add(listener);
     return listener;
   }

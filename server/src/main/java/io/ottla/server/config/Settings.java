@@ -82,8 +82,8 @@ public final class Settings {
           STABLE,
           ValueType.text(),
           "127.0.0.1",
-          "The address to listen on. A non-loopback address requires TLS and authentication"
-              + " (token_file, oidc or client certificates).");
+          "The address to listen on. 127.0.0.1 includes ::1. A non-loopback address requires TLS"
+              + " and authentication (token_file, oidc or client certificates).");
 
   public static final Setting<Integer> PORT =
       define(

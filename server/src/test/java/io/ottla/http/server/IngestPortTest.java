@@ -1,10 +1,15 @@
 package io.ottla.http.server;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;
@@ -49,6 +54,21 @@ class IngestPortTest {
     }
     assertThat(status(server.port(), "POST /ingest/name")).isEqualTo(204);
     assertThat(status(server.port(), "POST /topic")).isEqualTo(204);
+  }
+
+  @Test
+  void servesNoOtherRouteOverIpv6() throws IOException {
+    InetAddress ipv6 = InetAddress.ofLiteral("::1");
+    assumeTrue(NetworkInterface.getByInetAddress(ipv6) != null);
+    String head = "POST /topic HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
+
+    try (Socket socket = new Socket(ipv6, server.ingestPort().orElseThrow())) {
+      socket.getOutputStream().write(head.getBytes(US_ASCII));
+
+      assertThat(socket.getInputStream().readAllBytes())
+          .asString(US_ASCII)
+          .startsWith("HTTP/1.1 404");
+    }
   }
 
   @ParameterizedTest

@@ -18,7 +18,7 @@ class ListenerFailureTest {
       List<Thread> acceptors =
           Thread.getAllStackTraces().keySet().stream()
               .filter(thread -> thread.getName().contains("-acceptor-"))
-              .filter(thread -> thread.getName().contains(":" + server.port() + "}"))
+              .filter(thread -> thread.getName().contains("{127.0.0.1:" + server.port() + "}"))
               .toList();
       assertThat(acceptors).hasSize(1);
 

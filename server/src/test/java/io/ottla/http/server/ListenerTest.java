@@ -2,20 +2,24 @@ package io.ottla.http.server;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the connection limit of the listener. */
+/** Tests the addresses and the connection limit of the listener. */
 class ListenerTest {
 
   @Test
@@ -48,12 +52,45 @@ class ListenerTest {
     }
   }
 
+  @Test
+  void listensOnBothLoopbackAddresses() throws IOException {
+    InetAddress ipv6 = InetAddress.ofLiteral("::1");
+    assumeTrue(NetworkInterface.getByInetAddress(ipv6) != null);
+    HttpServer server = start(4, () -> {});
+
+    try (Socket socket = new Socket(ipv6, server.port())) {
+      assertThat(responds(socket)).isTrue();
+      assertThat(responds(server.port())).isTrue();
+    } finally {
+      server.stop();
+    }
+  }
+
+  @Test
+  void startsIfTheIpv6LoopbackAddressIsMissingOrItsPortIsInUse() throws IOException {
+    InetAddress ipv6 = InetAddress.ofLiteral("::1");
+    int port = FreePorts.find(1).getFirst();
+    boolean hasIpv6 = NetworkInterface.getByInetAddress(ipv6) != null;
+    try (var _ = hasIpv6 ? new ServerSocket(port, 1, ipv6) : null) {
+      HttpServer server = start(port, 4, () -> {});
+      try {
+        assertThat(responds(port)).isTrue();
+      } finally {
+        server.stop();
+      }
+    }
+  }
+
   static HttpServer start(int maxConnections, Runnable onFailure) {
+    return start(0, maxConnections, onFailure);
+  }
+
+  private static HttpServer start(int port, int maxConnections, Runnable onFailure) {
     Route route = Route.of("GET", "/", _ -> Reply.json(200, new JsonBuffer(8).raw("{}")));
     return HttpServer.start(
         new HttpServer.Config(
             "127.0.0.1",
-            0,
+            port,
             maxConnections,
             MemoryBudget.ofThisProcess(),
             onFailure,

@@ -2,6 +2,7 @@ package io.ottla.kafka.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Response;
@@ -10,6 +11,8 @@ import io.ottla.kafka.wire.Records;
 import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -55,6 +58,23 @@ class KafkaServerTest {
     try (KafkaServerFixture fixture = withTimeouts(SHORT_TIMEOUT, LONG_TIMEOUT, LONG_TIMEOUT);
         Socket client = connect(fixture.listen())) {
       assertThat(client.getInputStream().read()).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void listensOnBothLoopbackAddressesUntilItIsClosed() throws IOException {
+    InetAddress ipv6 = InetAddress.ofLiteral("::1");
+    assumeTrue(NetworkInterface.getByInetAddress(ipv6) != null);
+    try (KafkaServerFixture fixture = withTimeouts(SHORT_TIMEOUT, LONG_TIMEOUT, LONG_TIMEOUT)) {
+      KafkaListener listener = fixture.listen();
+      try (Socket idle = new Socket(ipv6, listener.port())) {
+        idle.setSoTimeout(HangTimeout.MILLIS);
+        assertThat(idle.getInputStream().read()).isEqualTo(-1);
+      }
+
+      listener.close();
+
+      new ServerSocket(listener.port(), 1, ipv6).close();
     }
   }
 
