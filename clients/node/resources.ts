@@ -87,7 +87,7 @@ export class Resources<Description, Settings extends object, Changes extends obj
 /** Manages topics. @experimental */
 export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {
   /**
-   * Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone. Requires the operator role. Fails with
+   * Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone. Requires `erase:TOPIC`. Fails with
    * `data_loss_not_allowed` if the keys have unfinished jobs or dead letters, unless `force` is set. See docs/erasure.md.
    *
    * It is not retried. After a failure, the erasure may have started. A second call starts another, which also covers newer events.

@@ -87,7 +87,7 @@ class AsyncTopics(AsyncResources[models.Topic]):
         return self._items("topics")
 
     async def erase(self, name: str, keys: Iterable[object], *, force: bool = False) -> models.Erasure:
-        """Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone. Requires the operator role. See docs/erasure.md.
+        """Starts to erase the existing events of 1 to 10,000 keys, which cannot be undone. Requires `erase:TOPIC`. See docs/erasure.md.
 
         It is not retried. After a failure, the erasure may have started. A second call starts another, which also covers newer events.
 

@@ -7,7 +7,7 @@ import http from 'node:http';
 import { Ottla } from 'ottla';
 import { startServer } from 'ottla/testing';
 import { createApp } from '../src/app.mjs';
-import { runEraser } from '../src/eraser.mjs';
+import { runEraser, TOPICS as ERASED_TOPICS } from '../src/eraser.mjs';
 import { Tokens } from '../src/tokens.mjs';
 import { runWorkers } from '../src/workers.mjs';
 import { FakeServices } from './services.mjs';
@@ -24,6 +24,8 @@ const APP_GRANTS = [
   'consume:activity@customer-*',
   'webhook:activity@customer-*',
 ];
+
+const ERASER_GRANTS = ['consume:deletions@account-erasures', ...ERASED_TOPICS.map((topic) => `erase:${topic}`)];
 
 /**
  * @param endpointUrl the only local server to which customers' webhooks may post
@@ -50,8 +52,8 @@ export async function startStack(endpointUrl, serverOptions = []) {
   const services = new FakeServices(`${server.url}/ingest/stripe`, stripeSecret);
   site.server.on('request', createApp({ ottla, services, tokens: new Tokens(keys), eventsUrl: `${server.url}/events` }));
   const stop = new AbortController();
-  const operator = new Ottla(server.url, { token: eraserToken });
-  const workers = Promise.all([runWorkers(ottla, services, stop.signal), runEraser(operator, stop.signal)]);
+  const eraser = new Ottla(server.url, { token: eraserToken });
+  const workers = Promise.all([runWorkers(ottla, services, stop.signal), runEraser(eraser, stop.signal)]);
 
   async function close() {
     site.server.close().closeAllConnections();
@@ -77,7 +79,7 @@ function createCredentials() {
   const tokenFile = `${directory}/tokens.json`;
   const adminToken = createToken(tokenFile, 'admin', ['--role=admin']);
   const appToken = createToken(tokenFile, 'app', APP_GRANTS.map((grant) => `--grant=${grant}`));
-  const eraserToken = createToken(tokenFile, 'eraser', ['--role=operator']);
+  const eraserToken = createToken(tokenFile, 'eraser', ERASER_GRANTS.map((grant) => `--grant=${grant}`));
   return { keys, keyFile, tokenFile, adminToken, appToken, eraserToken };
 }
 

@@ -7,7 +7,7 @@ import { EventList, FilterErrors } from './event-list.js';
 import { EventDialog, fetchEvent, Key } from './event.js';
 import { number, time, withTimeZone } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
-import { canOperate } from './permissions.js';
+import { canErase } from './permissions.js';
 import { h, useEffect, useMemo, useRef, useState } from './preact.js';
 import { link, navigate, updateQuery, useRoute } from './route.js';
 import { exportEvents, searchPage } from './search.js';
@@ -71,7 +71,7 @@ function EventsOfKey({ cluster, topic, reference }) {
         'div',
         { class: 'actions' },
         h('a', { href: link(['topic', cluster, topic]) }, 'All keys'),
-        canOperate() && h('button', { type: 'button', class: 'danger', onClick: () => setErasing(true) }, 'Erase this key'),
+        canErase(cluster, topic) && h('button', { type: 'button', class: 'danger', onClick: () => setErasing(true) }, 'Erase this key'),
       ),
     ),
     h(SearchResults, { cluster, topic, filters: { key_base64: base64 } }),

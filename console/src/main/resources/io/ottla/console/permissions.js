@@ -74,13 +74,17 @@ export function canAdminister() {
 
 /** Returns whether the user may publish to a topic. */
 export function canProduce(cluster, topic) {
-  return (
-    canOperate() ||
-    (!isReadOnly() &&
-      permissions.some(
-        (grant) => grant.startsWith('produce:') && matchesTopic(grant.slice('produce:'.length).split('@')[0], cluster, topic),
-      ))
-  );
+  return canChangeTopic('produce:', cluster, topic);
+}
+
+/** Returns whether the user may erase the events of keys from a topic. */
+export function canErase(cluster, topic) {
+  return canChangeTopic('erase:', cluster, topic);
+}
+
+function canChangeTopic(prefix, cluster, topic) {
+  const covers = (grant) => grant.startsWith(prefix) && matchesTopic(grant.slice(prefix.length).split('@')[0], cluster, topic);
+  return canOperate() || (!isReadOnly() && permissions.some(covers));
 }
 
 /** Returns whether a grant pattern such as `orders-*` or `c1/orders` matches the topic. */

@@ -8,7 +8,7 @@ import { Erasures } from './erasures.js';
 import { Events } from './events.js';
 import { bytes, duration, number, pluralize, retention, time } from './format.js';
 import { NO_POLLING, useAction, useLive } from './live.js';
-import { canOperate, canProduce } from './permissions.js';
+import { canErase, canOperate, canProduce } from './permissions.js';
 import { h, useState } from './preact.js';
 import { Problems } from './problems.js';
 import { Produce } from './produce.js';
@@ -32,7 +32,7 @@ const TABS = [
 
 /** A topic with its events, its partitions and its settings. */
 export function Topic({ cluster, name, tab = '' }) {
-  const hasErasures = canOperate() && name !== '__consumer_offsets';
+  const hasErasures = canErase(cluster, name) && name !== '__consumer_offsets';
   return h(
     View,
     {

@@ -56,6 +56,7 @@ public final class TokenCommands {
           "read:TOPIC?FILTER allows only the events that match a filter named in the server's"
               + " configuration.",
           "register:SUBJECT adds schema versions.",
+          "erase:TOPIC erases the events of keys.",
           "webhook:TOPIC@NAME manages webhooks, if consume is granted too."
         })
     private List<String> grants = List.of();

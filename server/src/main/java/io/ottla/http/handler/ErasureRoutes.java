@@ -1,6 +1,6 @@
 package io.ottla.http.handler;
 
-import static io.ottla.security.authorization.Action.OPERATE;
+import static io.ottla.security.authorization.Action.ERASE;
 
 import io.ottla.cluster.api.ErasureStatus;
 import io.ottla.cluster.api.TextKeys;
@@ -37,9 +37,9 @@ public final class ErasureRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/topic/{name}/erasures", this::start).requires(OPERATE),
-        Route.listing("/topic/{name}/erasures", this::list).requires(OPERATE),
-        Route.listing("/topic/{name}/erasures/{id}", this::describe).requires(OPERATE));
+        Route.of("POST", "/topic/{name}/erasures", this::start).requires(ERASE),
+        Route.listing("/topic/{name}/erasures", this::list).requires(ERASE),
+        Route.listing("/topic/{name}/erasures/{id}", this::describe).requires(ERASE));
   }
 
   record DelayJson(int partition, String reason) {}
@@ -87,7 +87,7 @@ public final class ErasureRoutes {
             parseKeys(fields),
             fields.texts("keys").stream().anyMatch(TextKeys::isPlain),
             fields.bool("force").orElse(false));
-    return Reply.json(202, ErasureJson.of(services.erasures().start(erasure)));
+    return Reply.json(202, ErasureJson.of(services.erasures(request.permissions()).start(erasure)));
   }
 
   private static List<byte[]> parseKeys(Fields fields) {
@@ -125,7 +125,7 @@ public final class ErasureRoutes {
     Fields fields = request.fields(Set.of("cluster", "limit", "cursor"));
     Page<ErasureJson> page =
         services
-            .erasures()
+            .erasures(request.permissions())
             .list(fields.text("cluster"), request.pathParameter(0), PAGING.parse(fields))
             .map(ErasureJson::of);
     return Reply.json(200, new ErasureListJson(page.items(), PAGING.nextCursor(page)));
@@ -135,7 +135,9 @@ public final class ErasureRoutes {
   private Reply describe(Request request) {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     ErasureStatus status =
-        services.erasures().describe(cluster, request.pathParameter(0), request.pathParameter(1));
+        services
+            .erasures(request.permissions())
+            .describe(cluster, request.pathParameter(0), request.pathParameter(1));
     return Reply.json(200, ErasureJson.of(status));
   }
 }

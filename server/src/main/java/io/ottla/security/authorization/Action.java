@@ -22,6 +22,8 @@ public enum Action {
   MANAGE_WEBHOOK,
   /** Adding versions to a subject of the schema registry. It implies only {@link #READ_SCHEMAS}. */
   REGISTER,
+  /** Erasing the events and jobs of keys, and viewing erasures. It implies nothing else. */
+  ERASE,
   /** Appending events to a topic. */
   PRODUCE,
   /**
@@ -31,7 +33,7 @@ public enum Action {
   MANAGE_QUEUE,
   /**
    * Reading all schemas of a cluster, because references cross topics. Every action except {@link
-   * #READ} implies it.
+   * #READ} and {@link #ERASE} implies it.
    */
   READ_SCHEMAS,
   /** Creating, changing and deleting clusters, topics and consumer groups; controlling brokers. */
@@ -46,7 +48,7 @@ public enum Action {
 
   /** Returns whether permission for this action implies permission for the other. */
   boolean implies(Action other) {
-    if (this == READ || other == READ) {
+    if (this == READ || this == ERASE || other == READ) {
       return this == other || this == CONSUME;
     }
     if (this == REGISTER || other == READ_SCHEMAS) {

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.EndOffsets;
 import io.ottla.cluster.api.ErasureStatus;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TextKeys;
+import io.ottla.cluster.api.TopicResolver;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.ResolvedTopic;
 import io.ottla.cluster.runtime.cluster.Cluster;
@@ -44,9 +45,12 @@ public final class Erasures {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final Deployment deployment;
+  private final TopicResolver resolver;
 
-  public Erasures(Deployment deployment) {
+  /** Creates a service that is restricted to the topics that the resolver permits. */
+  public Erasures(Deployment deployment, TopicResolver resolver) {
     this.deployment = deployment;
+    this.resolver = resolver;
   }
 
   /**
@@ -82,7 +86,8 @@ public final class Erasures {
 
   private ResolvedTopic resolve(Optional<String> cluster, String topic) {
     TopicRules.validateName(topic);
-    return deployment.resolveTopic(cluster, topic);
+    return deployment.resolveTopic(
+        Optional.of(resolver.topic(cluster, topic).cluster().name()), topic);
   }
 
   private ErasureStatus start(ErasureRequest request, AuditedOperation audit) {

@@ -287,6 +287,32 @@ class PermissionsTest {
   }
 
   @Test
+  void eraseGrantAllowsOnlyErasuresOfItsTopics() throws Exception {
+    createToken("eraser", Permissions.parse("erase:c1/people"));
+    assertThat(status("a", "POST /topic?name=people&partitions=1")).isEqualTo(201);
+
+    HttpResponse<String> started = send("eraser", "POST /topic/people/erasures {\"keys\":[\"k\"]}");
+
+    assertThat(started.statusCode()).isEqualTo(202);
+    String id = io.ottla.testkit.Api.parse(started.body()).path("id").asString();
+    assertThat(status("eraser", "GET /topic/people/erasures/" + id)).isEqualTo(200);
+    assertThat(send("eraser", "GET /topic/people/erasures?cluster=c1").body()).contains(id);
+    for (String line :
+        List.of(
+            "POST /topic/orders/erasures {\"keys\":[\"k\"]}",
+            "POST /topic/none/erasures {\"keys\":[\"k\"]}",
+            "GET /topic/orders/erasures",
+            "GET /topic/orders/erasures/" + id,
+            "GET /topic/people/erasures?cluster=c2",
+            "GET /topic/people",
+            "GET /events?topic=people&partition=0",
+            "DELETE /topic/people/events?all=true",
+            "DELETE /topic/people")) {
+      assertThat(status("eraser", line)).as(line).isEqualTo(403);
+    }
+  }
+
+  @Test
   void workerSeesOnlyItsTopicsAndOnlyOperatorsSeeWebhookSecrets() throws Exception {
     createToken("worker", Permissions.parse("consume:other@jobs"));
     assertThat(status("a", "POST /queue {\"name\":\"jobs\",\"topics\":[\"orders\",\"other\"]}"))

@@ -60,6 +60,17 @@ class GrantTest {
   }
 
   @Test
+  void eraseGrantImpliesNothingElseAndNoOtherGrantImpliesIt() {
+    Permissions others =
+        Permissions.parse("produce:* consume:* describe:* read:* register:* webhook:*");
+
+    assertThat(Action.values())
+        .filteredOn(Permissions.parse("erase:*")::allows)
+        .containsExactly(Action.ERASE);
+    assertThat(others.allows(Action.ERASE)).isFalse();
+  }
+
+  @Test
   void produceAndConsumeImplyDescribe() {
     assertThat(allows("produce:orders", Action.DESCRIBE, "orders", null)).isTrue();
     assertThat(allows("consume:orders", Action.DESCRIBE, "orders", null)).isTrue();

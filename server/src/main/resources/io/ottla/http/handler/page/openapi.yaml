@@ -1128,7 +1128,7 @@ paths:
       x-selectors: [keys, keys_base64]
       summary: Start to erase the events of some keys
       description: |
-        Requires the operator role. Erases every event with one of the keys that was acknowledged before the request, in all partitions. Later
+        Requires `erase:TOPIC`. Erases every event with one of the keys that was acknowledged before the request, in all partitions. Later
         events with those keys are ordinary events. Other events keep their offsets and uids. Responds once the erasure is durable;
         `GET /topic/{name}/erasures/{id}` shows when it is completed. It cannot be cancelled or undone. A retry starts a second erasure.
       requestBody:
@@ -1186,7 +1186,7 @@ paths:
       x-stability: experimental
       summary: List the erasures of a topic
       description: |
-        Requires the operator role. Includes those of earlier topics with the same name. A completed erasure is listed for three days, and for as
+        Requires `erase:TOPIC`. Includes those of earlier topics with the same name. A completed erasure is listed for three days, and for as
         long as the cluster has an earlier restore point.
       parameters:
         - $ref: '#/components/parameters/Cluster'
@@ -1231,7 +1231,7 @@ paths:
       tags: [Topics]
       x-stability: experimental
       summary: Get the status of an erasure
-      description: Requires the operator role.
+      description: Requires `erase:TOPIC`.
       parameters:
         - $ref: '#/components/parameters/Cluster'
       responses:

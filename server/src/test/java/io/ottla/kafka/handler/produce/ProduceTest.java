@@ -324,7 +324,7 @@ class ProduceTest {
     assertThat(error(topic, copy(batch))).isEqualTo(Errors.NONE);
     var request =
         new Erasures.ErasureRequest(Optional.empty(), "erased", List.of(key), false, false);
-    new Erasures(broker.deployment()).start(request);
+    new Erasures(broker.deployment(), broker.deployment()).start(request);
     await().until(() -> broker.cluster().view().erasures().runningIn(topic.id()).isEmpty());
 
     assertThat(send(9, topic, batch).baseOffset()).isZero();
