@@ -55,7 +55,7 @@ export interface StreamEvent<T = unknown> extends StoredEvent<T> {
 }
 
 /** The position of a published event. `repeated` is true if an earlier request had appended an event with its id. @stable */
-export type Receipt = { cluster: string; partition: number; offset: number; repeated: boolean };
+export type Receipt = { cluster: string; topic: string; partition: number; offset: number; repeated: boolean };
 
 /** Returns the event with a binary key or value in the field that the API has for it. Rejects a `value` that is set to undefined. */
 export function encodeBytes<E extends NewEvent>(event: E): E {

@@ -250,7 +250,7 @@ export class Producer {
         const { error, partition, offset, repeated = false } = response.events[index];
         event.isCommitted = !error;
         if (error) failed.set(event, new OttlaError(error));
-        else event.resolve({ cluster: response.cluster, partition, offset, repeated });
+        else event.resolve({ cluster: response.cluster, topic: this.#topic, partition, offset, repeated });
         if (!error && !repeated && this.#lanes.isMisrouted(event, partition)) this.#partitionCountExpiresAtMs = -Infinity;
       });
     } catch (error) {

@@ -131,6 +131,9 @@ test('the Node client in a backend', async (suite) => {
     assert.deepEqual([job.state, job.history[0].type], ['dead', 'rescheduled']);
     assert.deepEqual([(await ottla.jobs.redrive(name, [])).count, (await ottla.jobs.redrive(name, [job])).count], [0, 1]);
     await assert.rejects(ottla.jobs.cancel(name, 'absent'), { code: 'job_not_found' });
+
+    const receipt = await ottla.publish(name, { value: 'by receipt' });
+    assert.deepEqual((await ottla.jobs.describe(name, receipt)).map((found) => found.value), ['by receipt']);
   });
 
   await it('selects jobs by conditions, across several requests', async ({ ottla, name, stop }) => {

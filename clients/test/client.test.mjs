@@ -36,7 +36,7 @@ test('the Node client', async (suite) => {
 
   await it('reads an event as it was published', async ({ ottla, topic }) => {
     const event = { id: 'ö-1', key: '🫖', value: { a: ['ü\n', null] }, headers: { source: 'web' }, partition: 1, timestamp: 7 };
-    assert.deepEqual(await ottla.publish(topic, event), { cluster: 'main', partition: 1, offset: 0, repeated: false });
+    assert.deepEqual(await ottla.publish(topic, event), { cluster: 'main', topic, partition: 1, offset: 0, repeated: false });
     for await (const { uid, cursor, ...read } of ottla.stream(topic)) {
       assert.match(uid, /^[\w-]+$/);
       assert.equal(typeof cursor, 'string');

@@ -166,6 +166,10 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         self.assertEqual([job.state for job in changed], ["ready", "scheduled", "cancelled"])
         self.assertEqual([changed[1].due_at, scheduled[150].due_at], [tomorrow, tomorrow])
 
+        receipt = await self.ottla.publish(self.name, "by receipt", delay=3600)
+        self.assertEqual([job.value for job in await jobs.describe(self.name, receipt)], ["by receipt"])
+        self.assertEqual([(await jobs.run_now(self.name, [receipt]))["count"], (await jobs.cancel(self.name, receipt))["count"]], [1, 1])
+
     async def test_selects_jobs_by_conditions_across_several_requests(self):
         jobs = self.ottla.jobs
         await self.ottla.queues.create(self.name, [self.name])

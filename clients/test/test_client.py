@@ -200,7 +200,7 @@ class ClientTest(unittest.TestCase):
         events = [("ö-1", "🫖", {"a": ["ü\n", None]}, {"h": "web"}), ("2", b"\xff", b"\0\xff", {"h": b"\xfe"}), ("3", "", None, {})]
         for offset, (id, key, value, headers) in enumerate(events):
             receipt = self.direct.publish(self.topic, value, id=id, key=key, headers=headers, partition=1)
-            self.assertEqual(receipt, Receipt("main", 1, offset, False))
+            self.assertEqual(receipt, Receipt("main", self.topic, 1, offset, False))
         self.assertEqual([(e.id, e.key, e.value, e.headers) for e in islice(self.direct.stream(self.topic), 3)], events)
 
     def test_appends_an_event_with_an_id_once_if_a_response_is_lost(self):

@@ -74,6 +74,7 @@ class Receipt:
     """
 
     cluster: str
+    topic: str
     partition: int
     offset: int
     repeated: bool
@@ -116,12 +117,12 @@ def event_fields(event: NewEvent, trace: Mapping[str, str]) -> dict[str, object]
     return fields
 
 
-def position_of(event: Event | Mapping[str, object]) -> dict[str, object]:
-    fields = vars(event) if isinstance(event, Event) else event
+def position_of(event: Event | Receipt | Mapping[str, object]) -> dict[str, object]:
+    fields = vars(event) if isinstance(event, (Event, Receipt)) else event
     return {name: fields[name] for name in ("topic", "partition", "offset")}
 
 
-def selector_fields(event: str | Event | Mapping[str, object]) -> dict[str, object]:
+def selector_fields(event: str | Event | Receipt | Mapping[str, object]) -> dict[str, object]:
     """Returns the request fields that select an event by its id or position."""
     return {"id": event} if isinstance(event, str) else position_of(event)
 

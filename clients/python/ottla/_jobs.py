@@ -6,14 +6,14 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Literal, cast
 
-from ._events import Event, encode, iso_time, key_field, milliseconds, parse_event, selector_fields
+from ._events import Event, Receipt, encode, iso_time, key_field, milliseconds, parse_event, selector_fields
 from ._json import parse_events
 from ._log import warn
 from ._transport import Request, Transport, has
 from .models import ChangedJobs, ClearedKey, HistoryEntry, JobConditions, JobState, Position
 
-_Selector = str | Event | Position | JobConditions
-_Selection = _Selector | Sequence[Event | Position]
+_Selector = str | Event | Receipt | Position | JobConditions
+_Selection = _Selector | Sequence[Event | Receipt | Position]
 
 
 @dataclass(frozen=True)
@@ -119,7 +119,7 @@ class AsyncJobs:
 
     async def _change(self, queue: str, action: str, jobs: _Selection, settings: Mapping[str, object]) -> ChangedJobs:
         total = ChangedJobs(count=0, skipped=0, jobs=[])
-        if isinstance(jobs, (str, Event, Mapping)):
+        if isinstance(jobs, (str, Event, Receipt, Mapping)):
             selector = _selector_fields(jobs)
         elif not isinstance(jobs, Sequence):
             # An iterator may block, as that of `Jobs.list` does, so the I/O loop must not evaluate it.
@@ -142,8 +142,8 @@ class AsyncJobs:
                 return total
 
 
-def _selector_fields(jobs: str | Event | Mapping[str, object]) -> dict[str, object]:
-    if isinstance(jobs, (str, Event)) or "offset" in jobs:
+def _selector_fields(jobs: str | Event | Receipt | Mapping[str, object]) -> dict[str, object]:
+    if isinstance(jobs, (str, Event, Receipt)) or "offset" in jobs:
         return selector_fields(jobs)
     fields: dict[str, object] = {}
     for name, value in jobs.items():

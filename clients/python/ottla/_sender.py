@@ -169,7 +169,8 @@ class Sender:
                 if "error" in result:
                     failed[event] = OttlaError(**result["error"])
                 else:
-                    event.result = Receipt(response["cluster"], result["partition"], result["offset"], result.get("repeated", False))
+                    repeated = result.get("repeated", False)
+                    event.result = Receipt(response["cluster"], self._topic, result["partition"], result["offset"], repeated)
         except OttlaError as error:
             failed = {event: error for event in batch if not event.result}
         for event, failure in failed.items():
