@@ -2,7 +2,7 @@
 
 import { get, pathOf, send } from './api.js';
 import { useCommands } from './commands.js';
-import { bytes } from './format.js';
+import { bytes, capitalize, pluralize } from './format.js';
 import { useLive } from './live.js';
 import { canOperate } from './permissions.js';
 import { h } from './preact.js';
@@ -11,22 +11,60 @@ import { link } from './route.js';
 import { clusterColumn, Rows } from './table.js';
 import { Loaded, Notice, PropertyCard, Section, Stats, View } from './ui.js';
 
-/** Returns the command that deletes all events of a topic. If that would remove unfinished jobs, the server first rejects it. */
-export function deleteEventsCommand(cluster, name) {
+const SHARES = [
+  { value: '0.1', label: 'The oldest tenth' },
+  { value: '0.25', label: 'The oldest quarter' },
+  { value: '0.5', label: 'The oldest half' },
+  { value: '0.75', label: 'The oldest three quarters' },
+];
+
+/**
+ * Returns the command that deletes all events of a topic, or the oldest ones. If that would remove unfinished jobs, the server first rejects
+ * it. The offsets are those at the time of this call, so that another attempt deletes no more than the first one.
+ */
+export async function deleteEventsCommand(cluster, name) {
+  const topic = await get(pathOf('topic', name), { cluster });
+  const options = [{ value: '', label: 'All' }, ...SHARES];
+  const hint = `In each partition. Deleting only the oldest frees only whole segments, of up to ${bytes(topic.segment_bytes)} each.`;
   return {
-    title: `Delete the events of ${name}`,
-    text: 'All its events are deleted on all brokers, including those that consumers have not read. The topic and its settings remain.',
-    submitLabel: 'Delete all events',
+    title: `Delete events of ${name}`,
+    text: 'The events are deleted on all brokers, including those that consumers have not read. The topic and its settings remain.',
+    submitLabel: 'Delete these events',
     kind: 'danger',
-    fields: [{ name: 'name', label: `Type ${name} to confirm`, input: { required: true } }],
-    perform: async ({ name: typed, force }) => {
+    fields: [
+      { name: 'share', label: 'Which events', parse: Number, input: { options, hint } },
+      { name: 'name', label: `Type ${name} to confirm`, input: { required: true } },
+    ],
+    perform: async ({ share, name: typed, force }) => {
       if (typed !== name) {
         throw new Error(`Nothing was deleted. Type ${name} to confirm.`);
+      }
+      if (share !== undefined) {
+        return deleteOldest(cluster, topic, share, force);
       }
       await send('DELETE', pathOf('topic', name, 'events'), { query: { cluster, all: true, force } });
       return `The events of ${name} were deleted.`;
     },
   };
+}
+
+/** Deletes a share, between 0 and 1, of the offsets of each partition. Returns a message. */
+async function deleteOldest(cluster, topic, share, force) {
+  let total = 0;
+  for (const { partition, start_offset: start, end_offset: end } of topic.partition_details) {
+    const count = Math.floor((end - start) * share);
+    try {
+      if (count > 0) {
+        await send('DELETE', pathOf('topic', topic.name, 'events'), { query: { cluster, partition, before: start + count, force } });
+      }
+    } catch (problem) {
+      const progress = `Stopped at partition ${partition}, after deleting ${pluralize(total, 'event')}`;
+      problem.message = `${progress}. Later partitions were not checked. ${capitalize(problem.message)}`;
+      throw problem;
+    }
+    total += count;
+  }
+  return `Deleted ${pluralize(total, 'event')} of ${topic.name}.`;
 }
 
 /** @param {!DiskUsage} disk */
@@ -87,7 +125,9 @@ export function Disks() {
 /** @param {{name: string, disk: !DiskUsage, commands: ?}} properties */
 function Disk({ name, disk, commands }) {
   const deleteButton = (topic) =>
-    commands.button('Delete events', deleteEventsCommand(topic.cluster, topic.name), { 'aria-label': `Delete events of ${topic.name}` });
+    commands.button('Delete events', () => deleteEventsCommand(topic.cluster, topic.name), {
+      'aria-label': `Delete events of ${topic.name}`,
+    });
   const columns = [
     { name: 'topic', show: (topic) => h('a', { href: link(['topic', topic.cluster, topic.name, 'settings']) }, topic.name) },
     ...clusterColumn(disk.largest_topics),

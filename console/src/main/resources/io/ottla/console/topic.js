@@ -138,7 +138,8 @@ function Settings({ cluster, name }) {
   const live = useLive((signal) => get(pathOf('topic', name), { cluster }, signal), [cluster, name], NO_POLLING);
   const commands = useCommands(live.reload);
   const deleteButton = (topic) =>
-    topic.cleanup_policy !== 'compact' && commands.button('Delete events', deleteEventsCommand(cluster, name), { class: 'plain link' });
+    topic.cleanup_policy !== 'compact' &&
+    commands.button('Delete events', () => deleteEventsCommand(cluster, name), { class: 'plain link' });
   return h(Loaded, { live }, (topic) => [
     commands.output,
     topic.retention_note && h(Notice, { tone: 'warning' }, topic.retention_note),

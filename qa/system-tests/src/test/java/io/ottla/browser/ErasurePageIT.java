@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Tests reading and erasing the events of one key in the console. */
+/** Tests reading and erasing the events of one key, and deleting old events, in the console. */
 class ErasurePageIT {
   private static final String EVENTS_TABLE = "Events, newest first";
 
@@ -46,6 +46,34 @@ class ErasurePageIT {
     checkAppearance("erasures");
     console.open("topic/c1/people");
     assertThat(console.rows(EVENTS_TABLE).locator("td.key")).hasText(new String[] {"bob"});
+  }
+
+  @Test
+  void oldestEventsAreDeletedOnceDespiteASecondAttempt() throws IOException, InterruptedException {
+    console.allowFailedRequests();
+    console.post("/topic", "{'name':'visits','partitions':2}", 201);
+    for (int event = 0; event < 4; event++) {
+      publish("visits", "'partition':0");
+    }
+    console.post("/queue", "{'name':'visit-counts','topics':['visits'],'from':'latest'}", 201);
+    for (int event = 0; event < 4; event++) {
+      publish("visits", "'partition':1");
+    }
+    console.open("topic/c1/visits/settings");
+    console.click("Delete events");
+    console.field("Which events").selectOption("The oldest half");
+    console.field("Type visits to confirm").fill("visits");
+
+    console.click("Delete these events");
+
+    assertThat(console.dialog()).containsText("Stopped at partition 1, after deleting 2 events");
+    checkAppearance("dialog-delete-oldest");
+    console.click("Proceed and lose the jobs");
+    assertThat(console.text("Deleted 4 events of visits.")).isVisible();
+    assertThat(console.api().get("/topic/visits").body().path("partition_details").values())
+        .extracting(partition -> partition.path("start_offset").asLong())
+        .containsExactly(2L, 2L);
+    console.api().delete("/queue/visit-counts?force=true").expect(204);
   }
 
   @Test

@@ -162,7 +162,7 @@ class IncidentsIT {
     console.click("Delete events of " + Incidents.LARGE_TOPIC);
     console.field("Type " + Incidents.LARGE_TOPIC + " to confirm").fill(Incidents.LARGE_TOPIC);
     inspect("full-disk-dialog");
-    console.click("Delete all events");
+    console.click("Delete these events");
     assertThat(console.text("were deleted.")).isVisible();
 
     assertNoProblems();
