@@ -19,8 +19,8 @@ const SHARES = [
 ];
 
 /**
- * Returns the command that deletes all events of a topic, or the oldest ones. If that would remove unfinished jobs, the server first rejects
- * it. The offsets are those at the time of this call, so that another attempt deletes no more than the first one.
+ * Returns the command that deletes all events of a topic, or the oldest ones. If that would remove unfinished jobs, the server first
+ * rejects it. The offsets are those at the time of this call, so that another attempt deletes no more than the first one.
  */
 export async function deleteEventsCommand(cluster, name) {
   const topic = await get(pathOf('topic', name), { cluster });
