@@ -1,5 +1,6 @@
 package io.ottla.cluster.api;
 
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.partition.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;

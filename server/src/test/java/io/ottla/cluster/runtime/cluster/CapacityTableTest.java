@@ -140,7 +140,8 @@ class CapacityTableTest {
     return row(
         name,
         server ->
-            String.format(Locale.ROOT, "%,d", roundDown(value.applyAsLong(server)).longValue()));
+            String.format(
+                Locale.ROOT, "%,d", roundDown((double) value.applyAsLong(server)).longValue()));
   }
 
   private String size(String name, ToLongFunction<Server> bytes) {
