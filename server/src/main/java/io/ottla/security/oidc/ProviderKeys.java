@@ -158,11 +158,7 @@ final class ProviderKeys {
 
   /** Returns the outage if the latest load has failed. */
   Optional<Outage> outage() {
-    String format = "the keys of the identity provider %s cannot be loaded: %s";
-    return state
-        .failure()
-        .map(
-            reason ->
-                new Outage(format.formatted(loader.issuer(), reason), isYoungerThan(MAX_AGE)));
+    String prefix = "the keys of the identity provider " + loader.issuer() + " cannot be loaded: ";
+    return state.failure().map(reason -> new Outage(prefix + reason, isYoungerThan(MAX_AGE)));
   }
 }

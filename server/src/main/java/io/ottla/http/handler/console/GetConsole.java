@@ -21,11 +21,6 @@ import java.util.stream.Stream;
  * Serves the console page at {@code GET /console}, and its assets at {@code GET /console/{file}}.
  */
 public final class GetConsole implements RequestHandler {
-  /** Restricts the page's scripts, styles and requests to this server and its identity provider. */
-  private static final String CONTENT_SECURITY_POLICY =
-      "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
-          + " connect-src 'self'%s; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
-
   private final ConsoleFiles files;
   private final Supplier<Optional<ConsoleClient>> client;
   private final PageFile indexPage;
@@ -53,7 +48,7 @@ public final class GetConsole implements RequestHandler {
   }
 
   private String contentSecurityPolicy() {
-    return CONTENT_SECURITY_POLICY.formatted(
+    String origins =
         client.get().stream()
             .flatMap(
                 at ->
@@ -66,7 +61,10 @@ public final class GetConsole implements RequestHandler {
                         + url.getHost()
                         + (url.getPort() < 0 ? "" : ":" + url.getPort()))
             .distinct()
-            .collect(Collectors.joining()));
+            .collect(Collectors.joining());
+    return ("default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
+            + " connect-src 'self'%s; base-uri 'none'; form-action 'none'; frame-ancestors 'none'")
+        .formatted(origins);
   }
 
   @Override

@@ -1,9 +1,8 @@
 package io.ottla.kafka.handler.share;
 
 import java.time.Duration;
-import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -17,13 +16,14 @@ public final class ShareSessions {
   final ConcurrentMap<Long, ShareSession> open = new ConcurrentHashMap<>();
 
   /** Ends the wait of each fetch that may acquire records. Guarded by this, as is the flag. */
-  private final Set<CompletableFuture<Boolean>> fetches = new HashSet<>();
+  private final IdentityHashMap<CompletableFuture<Boolean>, Boolean> fetches =
+      new IdentityHashMap<>();
 
   private boolean isDraining;
 
   /** Returns whether a fetch may acquire records. It must call {@link #endFetch} afterwards. */
   synchronized boolean beginFetch(CompletableFuture<Boolean> waitEnded) {
-    return !isDraining && fetches.add(waitEnded);
+    return !isDraining && fetches.put(waitEnded, true) == null;
   }
 
   synchronized void endFetch(CompletableFuture<Boolean> waitEnded) {
@@ -46,7 +46,7 @@ public final class ShareSessions {
 
   private synchronized List<CompletableFuture<Boolean>> stopAcquiring() {
     isDraining = true;
-    return List.copyOf(fetches);
+    return List.copyOf(fetches.keySet());
   }
 
   private synchronized boolean hasFetches() {
