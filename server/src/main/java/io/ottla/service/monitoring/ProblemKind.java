@@ -93,7 +93,8 @@ public enum ProblemKind {
   STALLED(
       Severity.ERROR,
       "Retrying, delayed or blocked jobs fill its share of memory, so later jobs wait in the topic."
-          + " Fix or cancel those jobs, or clear a blocked key."),
+          + " Fix or cancel those jobs, or clear a blocked key. If it has few, other queues have"
+          + " reduced its share: start with the largest holder of the limit queue_state."),
   UNREADABLE(
       Severity.ERROR,
       "The bucket has failed to supply offloaded events in the last minute. They are delivered once"

@@ -25,7 +25,7 @@ import java.util.function.ToLongFunction;
  * <p>A failure cannot be rejected, so memory is reserved in advance. An event is <em>admitted</em>
  * when it is first leased or when a scan matches it. It is then <em>pending</em> until it finishes
  * or becomes a dead letter, and has the space for a range of its own. A state admits only what fits
- * its share. Other events wait in the log.
+ * its share, which is divided by owner and then by queue. Other events wait in the log.
  *
  * <p>No unfinished event is evicted. At the limit, all queues give up their job histories and
  * failure reasons. Then the owner with the most dead letters and excess leases gives up some, in
@@ -78,8 +78,7 @@ final class QueueMemory {
   final UsageCounter usage = new UsageCounter(StateKind.QUEUE_STATE);
   private final SortedMap<QueueKey, QueueState> states;
   private final LongSupplier clockMs;
-  private final Map<Long, Integer> stateCountByOwner = new HashMap<>();
-  private final Map<Long, Long> changeBytesByOwner = new HashMap<>();
+  private final Map<Long, OwnerUsage> owners = new HashMap<>();
   private long changeBytes;
   private long historyBytes;
   private long leasedRanges;
@@ -103,6 +102,20 @@ final class QueueMemory {
    */
   record Share(long leasedRanges, long pendingEvents, long requeuedBytes) {}
 
+  /** The totals of one owner's states. */
+  private static final class OwnerUsage {
+    final Map<Long, QueueUsage> queuesBySource = new HashMap<>();
+    int stateCount;
+    long eventBytes;
+    long changeBytes;
+  }
+
+  /** The totals of one queue's states in one topic. */
+  private static final class QueueUsage {
+    int stateCount;
+    long eventBytes;
+  }
+
   QueueMemory(SortedMap<QueueKey, QueueState> states, LongSupplier clockMs) {
     this.clockMs = clockMs;
     this.states = states;
@@ -117,7 +130,9 @@ final class QueueMemory {
   /** Adds a state, whose key must be absent. */
   void add(QueueKey key, QueueState state) {
     states.put(key, state);
-    stateCountByOwner.merge(state.owner, 1, Integer::sum);
+    OwnerUsage owner = owners.computeIfAbsent(state.owner, _ -> new OwnerUsage());
+    owner.stateCount++;
+    owner.queuesBySource.computeIfAbsent(key.sourceId(), _ -> new QueueUsage()).stateCount++;
     charge(key, state);
   }
 
@@ -125,41 +140,46 @@ final class QueueMemory {
   void remove(QueueKey key) {
     QueueState state = states.remove(key);
     if (state != null) {
-      stateCountByOwner.computeIfPresent(state.owner, (_, count) -> count == 1 ? null : count - 1);
       release(key, state);
+      OwnerUsage owner = owners.get(state.owner);
+      if (--owner.queuesBySource.get(key.sourceId()).stateCount == 0) {
+        owner.queuesBySource.remove(key.sourceId());
+      }
+      if (--owner.stateCount == 0) {
+        owners.remove(state.owner);
+      }
     }
   }
 
   /** Divides an amount equally among the owners, and then among the states of this one's owner. */
   private long equalShare(QueueState state, long amount) {
-    return amount / stateCountByOwner.size() / stateCountByOwner.get(state.owner);
+    return amount / owners.size() / owners.get(state.owner).stateCount;
   }
 
   /** Counts a state that was added or modified. */
   void charge(QueueKey key, QueueState state) {
-    usage.add(holder(key), state.heapBytes());
-    leasedRanges += state.leased.size();
-    countReserved(state, 1);
-    countJobs(state, 1);
+    count(key, state, 1);
     lossFlag |= state.lastLossMs == clockMs.getAsLong();
   }
 
   /** Stops counting a state that is about to be modified or removed. */
   void release(QueueKey key, QueueState state) {
-    usage.add(holder(key), -state.heapBytes());
-    leasedRanges -= state.leased.size();
-    countReserved(state, -1);
-    countJobs(state, -1);
+    count(key, state, -1);
   }
 
-  private void countJobs(QueueState state, int sign) {
+  private void count(QueueKey key, QueueState state, int sign) {
+    usage.add(holder(key), sign * state.heapBytes());
+    leasedRanges += (long) sign * state.leased.size();
+    scannedStates += state.scan == null ? 0 : sign;
     historyBytes += sign * state.history.heapBytes();
-    long bytes = sign * state.changeBytes();
-    if (bytes != 0) {
-      changeBytes += bytes;
-      reservedBytes += bytes;
-      changeBytesByOwner.merge(state.owner, bytes, (a, b) -> a + b == 0 ? null : a + b);
-    }
+    long events = sign * (state.pendingBytes() + state.requeued.heapBytes());
+    long changes = sign * state.changeBytes();
+    reservedBytes += events + changes;
+    changeBytes += changes;
+    OwnerUsage owner = owners.get(state.owner);
+    owner.changeBytes += changes;
+    owner.eventBytes += events;
+    owner.queuesBySource.get(key.sourceId()).eventBytes += events;
   }
 
   /**
@@ -171,9 +191,9 @@ final class QueueMemory {
   }
 
   private Optional<LimitExceeded> checkChange(QueueKey key, QueueState state, long spareBytes) {
-    long held = changeBytesByOwner.getOrDefault(state.owner, 0L);
+    long held = owners.get(state.owner).changeBytes;
     long limit = percentOfLimit(CHANGE_PERCENT);
-    if (held > percentOfLimit(GUARANTEED_CHANGE_PERCENT) / stateCountByOwner.size()) {
+    if (held > percentOfLimit(GUARANTEED_CHANGE_PERCENT) / owners.size()) {
       limit = Math.clamp(changeBytes + freeSharedBytes(), 0, limit);
     }
     if (FairShare.available(held, changeBytes, limit) < MAX_CHANGE_BYTES + spareBytes) {
@@ -189,7 +209,7 @@ final class QueueMemory {
   /** Returns why a state without scans cannot admit another event, or empty if it can. */
   Optional<LimitExceeded> checkAdmission(QueueKey key, QueueState state) {
     long sharedBytes = percentOfLimit(SHARED_PERCENT);
-    return state.pendingEvents() < shareOf(state).pendingEvents()
+    return state.pendingEvents() < shareOf(key, state).pendingEvents()
         ? Optional.empty()
         : exceeded(
             key, state.pendingBytes(), reservedBytes, PackedRangeSet.RANGE_BYTES, sharedBytes);
@@ -212,7 +232,7 @@ final class QueueMemory {
    * Returns whether a state's owner would keep half of its memory for changes after another one.
    */
   boolean leavesHalfForChanges(QueueKey key, QueueState state) {
-    return checkChange(key, state, changeBytesByOwner.getOrDefault(state.owner, 0L)).isEmpty();
+    return checkChange(key, state, owners.get(state.owner).changeBytes).isEmpty();
   }
 
   /**
@@ -237,14 +257,9 @@ final class QueueMemory {
     return Math.min(allowed, held + Math.max(0, limitBytes - usage.used()));
   }
 
-  private void countReserved(QueueState state, int sign) {
-    scannedStates += state.scan == null ? 0 : sign;
-    reservedBytes += sign * (state.pendingBytes() + state.requeued.heapBytes());
-  }
-
   /** Returns the share of a state that is counted. It may hold more, if others have grown since. */
-  Share shareOf(QueueState state) {
-    long bytes = maxPendingBytes(state, percentOfLimit(SHARED_PERCENT));
+  Share shareOf(QueueKey key, QueueState state) {
+    long bytes = maxPendingBytes(key, state, percentOfLimit(SHARED_PERCENT));
     long events = PackedRangeSet.capacityOf(Math.max(MIN_SHARE_BYTES, bytes));
     // Requeued events leave half of the free space, in which they are then admitted.
     long requeuedBytes = (bytes - state.pendingBytes() + state.requeued.heapBytes()) / 2;
@@ -252,12 +267,20 @@ final class QueueMemory {
     return new Share(maxLeasedRanges(state), events, Math.max(minRequeuedBytes, requeuedBytes));
   }
 
-  private long maxPendingBytes(QueueState state, long sharedBytes) {
-    long requeuedBytes = state.requeued.heapBytes();
-    long othersBytes = reservedBytes - state.pendingBytes() - requeuedBytes;
-    return Math.max(
-        equalShare(state, percentOfLimit(GUARANTEED_PERCENT)),
-        FairShare.available(0, othersBytes, sharedBytes) - requeuedBytes);
+  /**
+   * An owner has a {@link FairShare} of the shared space, and a queue has one of its owner's. A
+   * partition may use all of that, except what the queue's other partitions hold or are guaranteed.
+   */
+  private long maxPendingBytes(QueueKey key, QueueState state, long sharedBytes) {
+    OwnerUsage owner = owners.get(state.owner);
+    QueueUsage queue = owner.queuesBySource.get(key.sourceId());
+    long ownerShare = FairShare.available(0, reservedBytes - owner.eventBytes, sharedBytes);
+    long queueShare = FairShare.available(0, owner.eventBytes - queue.eventBytes, ownerShare);
+    long ownerGuarantee = percentOfLimit(GUARANTEED_PERCENT) / owners.size();
+    long guarantee = ownerGuarantee / owner.queuesBySource.size() / queue.stateCount;
+    long otherGuarantees = (queue.stateCount - 1) * Math.max(MIN_SHARE_BYTES, guarantee);
+    long freeBytes = queueShare - queue.eventBytes - otherGuarantees;
+    return Math.max(guarantee, state.pendingBytes() + freeBytes);
   }
 
   /**
@@ -283,7 +306,8 @@ final class QueueMemory {
   }
 
   private long eventsWithin(QueueScan queue, long sharedBytes) {
-    long freeBytes = maxPendingBytes(queue.state, sharedBytes) - queue.state.pendingBytes();
+    long freeBytes =
+        maxPendingBytes(queue.key(), queue.state, sharedBytes) - queue.state.pendingBytes();
     return Math.max(0, freeBytes) / queue.maxEventBytes();
   }
 

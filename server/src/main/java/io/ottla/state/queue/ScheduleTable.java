@@ -132,7 +132,7 @@ public final class ScheduleTable {
     }
     QueueKey key = overdue.get(Math.floorMod(nowMs / SWEEP_INTERVAL_MS, overdue.size()));
     QueueState state = states.get(key);
-    long freeBytes = memory.shareOf(state).requeuedBytes() - state.requeued.heapBytes();
+    long freeBytes = memory.shareOf(key, state).requeuedBytes() - state.requeued.heapBytes();
     long maxRanges = PackedRangeSet.capacityOf(Math.min(freeBytes, memory.spareBytes()));
     memory.release(key, state);
     state.requeued.addAll(state.cursor.takeAllDueSkipped(index, nowMs, maxRanges));
