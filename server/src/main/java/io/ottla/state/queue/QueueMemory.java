@@ -382,7 +382,7 @@ final class QueueMemory {
     List<EvictionCandidate> queues = new ArrayList<>();
     Map<Long, Long> bytesByOwner = new HashMap<>();
     for (List<QueueKey> partitions : bySource.values()) {
-      long bytes = partitions.stream().map(states::get).mapToLong(sizeBytes).sum();
+      long bytes = partitions.stream().map(key -> states.get(key)).mapToLong(sizeBytes).sum();
       var queue = new EvictionCandidate(partitions, ownerOf(partitions), bytes);
       queues.add(queue);
       bytesByOwner.merge(queue.owner(), queue.bytes(), Long::sum);
