@@ -46,6 +46,8 @@ export interface Erasure {
   completed_at: string | null;
   key_count: number;
   erased_events: number;
+  /** Whether events remain whose keys have another schema, or none. They could not match, and may be the same keys. */
+  has_other_key_encodings: boolean;
   cancelled_jobs: number;
   /** The number of offsets that it has yet to examine. Null if a leader does not respond. */
   remaining_offsets: number | null;

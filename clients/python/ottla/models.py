@@ -70,6 +70,7 @@ class Erasure(TypedDict):
     completed_at: str | None
     key_count: int
     erased_events: int
+    has_other_key_encodings: bool
     cancelled_jobs: int
     #: The number of offsets that it has yet to examine. None if a leader does not respond.
     remaining_offsets: int | None

@@ -19,7 +19,7 @@ class KeyCommandsTest {
   private static final String WAITING =
       """
       {"id":"e","topic":"t","state":"running","requested_at":"2026-01-01T00:00:00Z","completed_at":null,\
-      "key_count":1,"erased_events":2,"cancelled_jobs":0,"remaining_offsets":7,\
+      "key_count":1,"erased_events":2,"cancelled_jobs":0,"remaining_offsets":7,"has_other_key_encodings":true,\
       "waiting":[{"partition":1,"reason":"open_transaction"}]}\
       """;
   private static final String READ =
@@ -71,7 +71,8 @@ class KeyCommandsTest {
         .isEqualTo("{\"keys_base64\":[\"aw==\"],\"force\":true}");
     assertThat(result.err())
         .contains(
-            "2 events erased, 7 offsets to examine; waiting in partition 1 (open_transaction)");
+            "2 events erased, 7 offsets to examine; waiting in partition 1 (open_transaction)",
+            "erasure e could not match");
     assertThat(result.out()).contains("\"state\":\"completed\"");
   }
 

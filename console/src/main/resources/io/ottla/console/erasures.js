@@ -17,6 +17,9 @@ const REASONS = {
   no_leader: 'it has no leader',
 };
 
+const OTHER_ENCODINGS =
+  'An erasure could not match events whose keys have another schema, or none. They may be the same keys: erase each stored form in Base64.';
+
 const COLUMNS = [
   {
     name: 'requested',
@@ -41,7 +44,8 @@ const COLUMNS = [
 /** @param {{erasure: !ErasureDocument}} properties */
 function StateBadge({ erasure }) {
   if (erasure.state === 'completed') {
-    return h(Badge, { tone: 'good', text: 'Completed' });
+    const isPartial = erasure.has_other_key_encodings;
+    return h(Badge, isPartial ? { tone: 'warning', text: 'Other encodings remain' } : { tone: 'good', text: 'Completed' });
   }
   return h(Badge, erasure.waiting.length > 0 ? { tone: 'warning', text: 'Waiting' } : { tone: 'active', text: 'Running' });
 }
@@ -67,6 +71,7 @@ export function Erasures({ cluster, topic }) {
       ),
       h(Loaded, { live }, ({ erasures }) => [
         waitsOf(erasures).map((text) => h(Notice, { key: text, tone: 'warning' }, text)),
+        erasures.some((erasure) => erasure.has_other_key_encodings) && h(Notice, { tone: 'warning' }, OTHER_ENCODINGS),
         h(Table, {
           label: 'Erasures',
           columns: COLUMNS,

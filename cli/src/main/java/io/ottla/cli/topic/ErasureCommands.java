@@ -85,6 +85,7 @@ final class ErasureCommands {
         erasure = await(erasures, erasure, console());
       }
       print(erasure.json(), table(List.of(erasure)));
+      warnOfOtherEncodings(erasure, console());
       if (erasure.isCompleted() && erasure.erasedEvents() == 0) {
         console().printMessage("ottla: this erasure found no event with these keys");
       }
@@ -161,11 +162,13 @@ final class ErasureCommands {
         Erasure current = erasures.describe(name, id);
         Erasure erasure = shouldWait ? await(erasures, current, console()) : current;
         print(erasure.json(), table(List.of(erasure)));
+        warnOfOtherEncodings(erasure, console());
       } else if (shouldWait) {
         throw CommandFailure.usage("--wait requires the id of an erasure");
       } else {
         List<Erasure> all = erasures.list(name);
         print(jsonList("erasures", all, Erasure::json), table(all));
+        all.forEach(erasure -> warnOfOtherEncodings(erasure, console()));
       }
     }
   }
@@ -189,6 +192,16 @@ final class ErasureCommands {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CommandFailure.failed("interrupted; erasure " + first.id() + " continues");
+    }
+  }
+
+  private static void warnOfOtherEncodings(Erasure erasure, Console console) {
+    if (erasure.hasOtherKeyEncodings()) {
+      console.printMessage(
+          "ottla: erasure "
+              + erasure.id()
+              + " could not match events whose keys have another schema, or none."
+              + " They may be the same keys: erase each stored form with --base64");
     }
   }
 

@@ -24,6 +24,7 @@ import java.util.TreeMap;
 public record ErasureStatus(
     Erasure erasure,
     long erasedEvents,
+    boolean hasOtherKeyEncodings,
     OptionalLong remainingOffsets,
     SortedMap<Integer, ErasureDelay> delays,
     List<Long> endOffsets) {
@@ -33,6 +34,7 @@ public record ErasureStatus(
       long endOffset,
       long remainingOffsets,
       long erasedEvents,
+      boolean hasOtherKeyEncodings,
       Optional<ErasureDelay> delay) {}
 
   /** Returns the status of an erasure. Blocks to query the leaders if it is running. */
@@ -40,7 +42,12 @@ public record ErasureStatus(
     Topic topic = cluster.view().topic(erasure.topicId()).orElse(null);
     if (!erasure.isRunning() || topic == null) {
       return new ErasureStatus(
-          erasure, erasure.erasedEvents(), OptionalLong.of(0), new TreeMap<>(), List.of());
+          erasure,
+          erasure.erasedEvents(),
+          erasure.hasOtherKeyEncodings(),
+          OptionalLong.of(0),
+          new TreeMap<>(),
+          List.of());
     }
     var query = new LeaderQuery.DescribeErasure(topic.id(), erasure.id(), erasure.bound());
     Map<Integer, OfPartition> reports = new TreeMap<>();
@@ -67,6 +74,8 @@ public record ErasureStatus(
     return new ErasureStatus(
         erasure,
         Math.max(erasure.erasedEvents(), erasedEvents),
+        erasure.hasOtherKeyEncodings()
+            || reports.values().stream().anyMatch(OfPartition::hasOtherKeyEncodings),
         isKnown ? OptionalLong.of(remaining) : OptionalLong.empty(),
         delays,
         isKnown ? reports.values().stream().map(OfPartition::endOffset).toList() : List.of());

@@ -73,6 +73,12 @@ public final class ValueDecoder {
     return schemaIdOf(value) != 0;
   }
 
+  /** Returns the registered id with which a key or value starts, or 0 if it has none. */
+  public static int registeredIdOf(SchemaRegistry registry, ByteBuffer stored) {
+    int id = schemaIdOf(stored);
+    return id != 0 && registry.schema(id).isPresent() ? id : 0;
+  }
+
   /** Returns whether the key or the value {@link #isFramed}. */
   public static boolean hasFramedPart(StoredRecord record) {
     return isFramed(record.key()) || isFramed(record.value());

@@ -94,7 +94,11 @@ final class ErasureTracker {
       ErasureStatus status = ErasureStatus.of(cluster, erasure);
       var command =
           new MetadataCommand.CompleteErasure(
-              erasure.id(), status.erasedEvents(), status.endOffsets(), rollbacks);
+              erasure.id(),
+              status.erasedEvents(),
+              status.hasOtherKeyEncodings(),
+              status.endOffsets(),
+              rollbacks);
       if (!status.isFinished() || !cluster.trySubmit(command, SUBMIT_TIMEOUT)) {
         return;
       }

@@ -2,6 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.ErasureDelay;
 import io.ottla.state.datagroup.ErasurePlanner;
@@ -12,6 +13,7 @@ import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.ErasureTable;
 import io.ottla.state.partition.PartitionId;
+import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.segment.BucketUnavailableException;
 import io.ottla.storage.segment.SegmentSummary;
@@ -118,7 +120,9 @@ final class KeyEraser {
   /** Returns why no progress was made, or empty if some was. */
   private Optional<ErasureDelay> step(
       DataGroup group, PartitionReplica replica, List<Target> targets) throws IOException {
-    return switch (ErasurePlanner.nextStep(replica, targets)) {
+    SchemaRegistry schemas = cluster.schemas();
+    return switch (ErasurePlanner.nextStep(
+        replica, key -> ValueDecoder.registeredIdOf(schemas, key), targets)) {
       case Step.AwaitTransaction() -> Optional.of(ErasureDelay.OPEN_TRANSACTION);
       case Step.Advance(var command) -> delayUnless(SegmentRewrite.submit(group, command));
       case Step.Roll(var command) -> {

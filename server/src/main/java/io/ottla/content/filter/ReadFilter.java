@@ -2,6 +2,8 @@ package io.ottla.content.filter;
 
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.schema.WireFormat;
+import io.ottla.storage.record.DecodedValue;
+import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -16,7 +18,8 @@ import java.util.Optional;
  * @param granted the filters of the principal's read grants, of which one must match. Absent if it
  *     may see all events
  * @param requested the client's own filter
- * @param key the stored key that the client has asked for, which counts as part of its filter
+ * @param key the key that the client has asked for, which counts as part of its filter. See {@link
+ *     #matchesKey}
  */
 public record ReadFilter(
     Optional<List<Filter>> granted, Optional<Filter> requested, Optional<ByteBuffer> key)
@@ -46,9 +49,10 @@ public record ReadFilter(
     return requested.map(Filter::memoryBytes).orElse(0) + key.map(ByteBuffer::remaining).orElse(0);
   }
 
-  /** Returns whether any of the filters refers to the event's key. */
+  /** Returns whether the requested key or any of the filters needs the event's decoded key. */
   public boolean usesKey() {
-    return requested.filter(Filter::usesKey).isPresent()
+    return keyText().isPresent()
+        || requested.filter(Filter::usesKey).isPresent()
         || granted.orElse(List.of()).stream().anyMatch(Filter::usesKey);
   }
 
@@ -56,6 +60,26 @@ public record ReadFilter(
   public boolean usesValue() {
     return requested.filter(Filter::usesValue).isPresent()
         || granted.orElse(List.of()).stream().anyMatch(Filter::usesValue);
+  }
+
+  /** Returns the requested key if it is text without a schema id. */
+  public Optional<String> keyText() {
+    return key.filter(stored -> WireFormat.schemaId(stored).isEmpty())
+        .map(CelValues::ofBytes)
+        .filter(String.class::isInstance)
+        .map(String.class::cast);
+  }
+
+  /**
+   * Returns whether the requested key, if any, is a record's stored key or the string that it
+   * decodes to.
+   */
+  public boolean matchesKey(StoredRecord record) {
+    return key.isEmpty()
+        || key.get().equals(record.key())
+        || (record.decodedKey() instanceof DecodedValue.AsJson
+            && keyText().isPresent()
+            && keyText().equals(new EventContent("", record).key().map(SizedValue::value)));
   }
 
   /** Returns whether there is nothing to evaluate. */
@@ -85,12 +109,8 @@ public record ReadFilter(
 
   @Override
   public RequiredEqualities requiredEqualities() {
-    if (granted.isEmpty()
-        && key.filter(stored -> WireFormat.schemaId(stored).isEmpty())
-                .map(CelValues::ofBytes)
-                .orElse(null)
-            instanceof String text) {
-      return RequiredEqualities.ofKey(text);
+    if (granted.isEmpty() && keyText().isPresent()) {
+      return RequiredEqualities.ofKey(keyText().get());
     }
     return granted
         .map(List::stream)

@@ -52,6 +52,7 @@ public final class ErasureRoutes {
       Optional<Instant> completedAt,
       int keyCount,
       long erasedEvents,
+      boolean hasOtherKeyEncodings,
       long cancelledJobs,
       OptionalLong remainingOffsets,
       List<DelayJson> waiting) {
@@ -65,6 +66,7 @@ public final class ErasureRoutes {
           erasure.completedAtMs().map(Instant::ofEpochMilli),
           erasure.keys().size(),
           status.erasedEvents(),
+          status.hasOtherKeyEncodings(),
           erasure.cancelledJobs(),
           status.remainingOffsets(),
           status.delays().entrySet().stream()

@@ -5,6 +5,7 @@ import io.ottla.cluster.api.ErasureStatus;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.cluster.api.TopicResolver;
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.ResolvedTopic;
 import io.ottla.cluster.runtime.cluster.Cluster;
@@ -27,6 +28,7 @@ import io.ottla.state.queue.QueueResult.CancelErasedResult;
 import io.ottla.state.transaction.TransactionOutbox.PartSequence;
 import io.ottla.storage.record.KeyDigests;
 import io.ottla.storage.segment.LeaderEpochCache.EpochEndOffset;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -98,6 +100,9 @@ public final class Erasures {
     if (!cluster.awaitCurrentView()) {
       throw cluster.staleViewError().exception();
     }
+    if (request.hasPlainTextKey()) {
+      TextKeys.validate(cluster, topic, "keys");
+    }
     long deadlineNanos = System.nanoTime() + TIMEOUT.toNanos();
     if (!Outboxes.of(cluster).awaitDelivery(cluster.clock().millis(), deadlineNanos)) {
       throw ServiceError.of(
@@ -107,12 +112,8 @@ public final class Erasures {
           .retrySoon()
           .exception();
     }
-    if (request.hasPlainTextKey()) {
-      TextKeys.validate(cluster, topic, "keys");
-    }
-    KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
     ErasureBound bound = LeaderRetry.call(cluster, () -> findBound(cluster, topic));
-    StartErasure command = removeJobs(cluster, topic, keys, bound, request.isForced(), audit);
+    StartErasure command = removeJobs(cluster, topic, request, bound, audit);
     audit.with("id", command.id());
     if (cluster.submit(command, TIMEOUT) instanceof MetadataResult.TopicUnknown) {
       throw Topics.deletedConcurrently(topic);
@@ -138,16 +139,22 @@ public final class Erasures {
   private static StartErasure removeJobs(
       Cluster cluster,
       Topic topic,
-      KeyDigests keys,
+      ErasureRequest request,
       ErasureBound bound,
-      boolean isForced,
       AuditedOperation audit) {
+    KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
+    List<Integer> schemaIds =
+        request.keys().stream()
+            .map(key -> ValueDecoder.registeredIdOf(cluster.schemas(), ByteBuffer.wrap(key)))
+            .distinct()
+            .toList();
     LongFunction<StartErasure> command =
-        cancelled -> new StartErasure(UUID.randomUUID(), topic.id(), keys, bound, cancelled);
+        cancelled ->
+            new StartErasure(UUID.randomUUID(), topic.id(), keys, schemaIds, bound, cancelled);
     var jobs = new ErasedJobs(cluster, topic, keys, bound.offsets());
     cluster.checkLimits(command.apply(0));
-    jobs.check(isForced);
-    CancelErasedResult result = isForced ? jobs.cancel() : CancelErasedResult.NONE;
+    jobs.check(request.isForced());
+    CancelErasedResult result = request.isForced() ? jobs.cancel() : CancelErasedResult.NONE;
     // No take delivers the remaining jobs once the erasure has started.
     long cancelled = result.cancelled() + result.remaining();
     audit.with("cancelled_jobs", cancelled);

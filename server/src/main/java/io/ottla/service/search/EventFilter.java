@@ -8,7 +8,8 @@ import java.util.OptionalLong;
  * The criteria of a search. An event matches if it satisfies every criterion that is present.
  * Immutable.
  *
- * @param key the exact key; a zero-length key does not match a null key
+ * @param key the exact key, as it is stored or as a decoded string; a zero-length key does not
+ *     match a null key
  * @param text bytes that the value must contain; a null value never matches
  * @param header a header that the event must have, as {@code name} or {@code name:value}
  * @param sinceMs the minimum timestamp, inclusive, in milliseconds since the epoch

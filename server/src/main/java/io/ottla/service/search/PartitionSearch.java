@@ -4,6 +4,7 @@ import io.ottla.cluster.api.Candidates;
 import io.ottla.cluster.api.Candidates.Range;
 import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.content.filter.FilterThrottle;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.service.fetch.reader.FilteredScan;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.partition.LogOffsets;
@@ -369,7 +370,7 @@ final class PartitionSearch {
         StoredRecord event = records.record().detach();
         candidates.addLast(event);
         candidateBytes += RecordCollector.heapBytes(event);
-        if (ValueDecoder.isFramed(event.value())) {
+        if (ValueDecoder.isFramed(event.value()) || needsDecodedKey(event)) {
           maxCandidates = MAX_DECODED_VALUES;
         }
         while (candidates.size() + buffered.size() > 1
@@ -413,6 +414,11 @@ final class PartitionSearch {
         scannedFromOffset = candidate.offset() + 1;
         return;
       }
+      if (needsDecodedKey(candidate)
+          && !decoder.decodeForFilter(
+              candidate, /* needsKey= */ true, /* needsValue= */ false, this::hasKey)) {
+        continue;
+      }
       if (criteria.text().isEmpty()
           || !ValueDecoder.isFramed(candidate.value())
           || decoder.decodeForFilter(
@@ -421,6 +427,16 @@ final class PartitionSearch {
         bufferedBytes += RecordCollector.heapBytes(candidate);
       }
     }
+  }
+
+  private boolean needsDecodedKey(StoredRecord candidate) {
+    return criteria.key().isPresent() && !criteria.key().get().equals(candidate.key());
+  }
+
+  private boolean hasKey(StoredRecord decoded) {
+    decodedBytesInChunk += ValueDecoder.sizeBytes(decoded.decodedKey());
+    decodedValuesInChunk++;
+    return ReadFilter.NONE.withKey(criteria.key()).matchesKey(decoded);
   }
 
   private boolean containsText(StoredRecord decoded) {

@@ -1,5 +1,7 @@
 package io.ottla.service.search;
 
+import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.RecordBatch;
@@ -18,6 +20,7 @@ import java.util.Optional;
 final class RecordFilter {
   private final EventFilter filter;
   private final Optional<BytePattern> key;
+  private final boolean isKeyText;
   private final Optional<BytePattern> text;
   private final boolean textMayBeEscaped;
 
@@ -27,6 +30,7 @@ final class RecordFilter {
   RecordFilter(EventFilter filter) {
     this.filter = filter;
     this.key = filter.key().map(BytePattern::new);
+    this.isKeyText = ReadFilter.NONE.withKey(filter.key()).keyText().isPresent();
     this.text = filter.text().map(BytePattern::new);
     this.textMayBeEscaped = filter.text().filter(JsonEscapes::mayBeEscaped).isPresent();
     this.headerPrefix = filter.header().map(RecordFilter::prefixOf);
@@ -65,7 +69,10 @@ final class RecordFilter {
         || pattern.get().occursIn(records.array(), records.recordsStart(), records.recordsEnd());
   }
 
-  /** Returns whether the timestamp, key and headers of the scanner's current record match. */
+  /**
+   * Returns whether the timestamp, key and headers of the scanner's current record match. A framed
+   * key may match a text key, which the caller must check by decoding it.
+   */
   boolean matchesAttributes(RecordScanner record) throws CorruptBatchException {
     byte[] bytes = record.array();
     if (filter.sinceMs().isPresent() && record.timestampMs() < filter.sinceMs().getAsLong()) {
@@ -75,6 +82,7 @@ final class RecordFilter {
       return false;
     }
     if (key.isPresent()
+        && !(isKeyText && record.hasKey() && ValueDecoder.isFramed(record.key()))
         && !(record.hasKey()
             && key.get().matchesExactly(bytes, record.keyStart(), record.keyEnd()))) {
       return false;

@@ -62,7 +62,7 @@ public final class SearchEvents {
         resolver.topic(request.cluster(), request.topic(), request.expression());
     Topic topic = topicRef.topic();
     if (request.isPlainTextKey()) {
-      TextKeys.validateForRead(topicRef.cluster(), topic, "key");
+      TextKeys.validate(topicRef.cluster(), topic, "key");
     }
     request.partition().ifPresent(partition -> ConsumerLookup.validatePartition(topic, partition));
     Optional<SearchCursor> cursor =

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,7 @@ public final class ErasurePlanner {
   private static final int MIN_SEGMENTS_TO_MERGE = 3;
 
   private final PartitionReplica replica;
+  private final ToIntFunction<ByteBuffer> schemaIds;
   private final Run run;
   private final List<Target> targets;
 
@@ -53,6 +55,10 @@ public final class ErasurePlanner {
   private final Map<UUID, Map<KeyDigests.Digest, List<Target>>> byDigest = new HashMap<>();
 
   private final Map<UUID, Long> erasedEvents = new HashMap<>();
+
+  /** The first offset of a retained, committed key with each schema id. */
+  private final Map<Integer, Long> firstOffsets = new HashMap<>();
+
   private final RetainedOffsets.Builder retained;
   private boolean hasMatch;
 
@@ -65,10 +71,11 @@ public final class ErasurePlanner {
    * @param fromOffset the first offset to examine
    * @param endOffset the exclusive end
    */
-  public record Target(UUID id, KeyDigests keys, long fromOffset, long endOffset) {
+  public record Target(
+      UUID id, KeyDigests keys, List<Integer> keySchemaIds, long fromOffset, long endOffset) {
     /** Returns the work from an offset on. It is finished if that is not below the end offset. */
     public Target from(long offset) {
-      return new Target(id, keys, Math.max(fromOffset, offset), endOffset);
+      return new Target(id, keys, keySchemaIds, Math.max(fromOffset, offset), endOffset);
     }
   }
 
@@ -99,8 +106,13 @@ public final class ErasurePlanner {
     record AwaitTransaction() implements Step {}
   }
 
-  private ErasurePlanner(PartitionReplica replica, Run run, List<Target> targets) {
+  private ErasurePlanner(
+      PartitionReplica replica,
+      ToIntFunction<ByteBuffer> schemaIds,
+      Run run,
+      List<Target> targets) {
     this.replica = replica;
+    this.schemaIds = schemaIds;
     this.run = run;
     this.targets = targets;
     this.retained = new RetainedOffsets.Builder(run.firstOffset());
@@ -124,7 +136,9 @@ public final class ErasurePlanner {
       long fromOffset = fromOffset(group, replica, erasure.id());
       long endOffset = endOffset(replica, erasure.bound());
       if (fromOffset < endOffset) {
-        targets.add(new Target(erasure.id(), erasure.keys(), fromOffset, endOffset));
+        targets.add(
+            new Target(
+                erasure.id(), erasure.keys(), erasure.keySchemaIds(), fromOffset, endOffset));
       }
     }
     return targets;
@@ -191,10 +205,13 @@ public final class ErasurePlanner {
   /**
    * Plans the next step. Blocks while it reads a run, from the disk or from the bucket.
    *
+   * @param schemaIds returns the registered schema id of a key, or 0 if it has none
    * @param targets at least one, oldest first
    * @throws CorruptBatchException if a batch is corrupt or cannot be decoded
    */
-  public static Step nextStep(PartitionReplica replica, List<Target> targets) throws IOException {
+  public static Step nextStep(
+      PartitionReplica replica, ToIntFunction<ByteBuffer> schemaIds, List<Target> targets)
+      throws IOException {
     long fromOffset = targets.getFirst().fromOffset();
     Run run = runAt(replica, fromOffset);
     if (!run.isActive() && run.nextOffset() > replica.lastStableOffset()) {
@@ -210,7 +227,8 @@ public final class ErasurePlanner {
         keyCount += target.keys().size();
       }
     }
-    return new ErasurePlanner(replica, run, included).plan(Math.max(fromOffset, run.firstOffset()));
+    return new ErasurePlanner(replica, schemaIds, run, included)
+        .plan(Math.max(fromOffset, run.firstOffset()));
   }
 
   private Step plan(long fromOffset) throws IOException {
@@ -272,8 +290,12 @@ public final class ErasurePlanner {
     if (hasMatch && record.offset() > removedTo) {
       retained.retain(removedTo); // Queues count the removed offsets, so these must exclude gaps.
     }
-    Target target = findTarget(record);
+    ByteBuffer key = record.hasKey() ? record.key() : null;
+    Target target = key == null ? null : findTarget(key, record.offset());
     if (target == null) {
+      if (key != null && !isAborted) {
+        firstOffsets.putIfAbsent(schemaIds.applyAsInt(key), record.offset());
+      }
       retained.retain(record.offset());
       return true;
     }
@@ -286,17 +308,12 @@ public final class ErasurePlanner {
     return true;
   }
 
-  /** Returns an erasure that covers the current record, or null if none does. */
-  private @Nullable Target findTarget(RecordScanner record) {
-    if (!record.hasKey()) {
-      return null;
-    }
-    var key =
-        ByteBuffer.wrap(record.array(), record.keyStart(), record.keyEnd() - record.keyStart());
+  /** Returns an erasure that covers a record, or null if none does. */
+  private @Nullable Target findTarget(ByteBuffer key, long offset) {
     for (var ofSalt : byDigest.entrySet()) {
       KeyDigests.Digest digest = KeyDigests.digest(ofSalt.getKey(), key);
       for (Target target : ofSalt.getValue().getOrDefault(digest, List.of())) {
-        if (record.offset() < target.endOffset()) {
+        if (offset < target.endOffset()) {
           return target;
         }
       }
@@ -307,10 +324,15 @@ public final class ErasurePlanner {
   private Map<UUID, ErasureProgress> progressUpTo(long offset) {
     Map<UUID, ErasureProgress> progress = new HashMap<>();
     for (Target target : targets) {
+      Map<Integer, Long> others = new HashMap<>(firstOffsets);
+      target.keySchemaIds().forEach(others::remove);
       progress.put(
           target.id(),
           new ErasureProgress(
-              Math.min(offset, target.endOffset()), erasedEvents.getOrDefault(target.id(), 0L)));
+              Math.min(offset, target.endOffset()),
+              erasedEvents.getOrDefault(target.id(), 0L),
+              others.values().stream().anyMatch(first -> first < target.endOffset()),
+              0));
     }
     return progress;
   }

@@ -5,14 +5,17 @@ package io.ottla.state.datagroup;
  *
  * @param nextOffset no record below this offset has one of its keys any longer
  * @param erasedEvents the number of committed records that it has removed
+ * @param hasOtherKeyEncodings whether it has retained a committed record whose key is encoded
+ *     unlike all of its own
  * @param hiddenBelow no record below this offset may be read until {@code nextOffset} has reached
  *     it, because a restore has brought back records that were erased. Otherwise 0
  */
-public record ErasureProgress(long nextOffset, long erasedEvents, long hiddenBelow) {
+public record ErasureProgress(
+    long nextOffset, long erasedEvents, boolean hasOtherKeyEncodings, long hiddenBelow) {
   public static final ErasureProgress NONE = new ErasureProgress(0, 0);
 
   public ErasureProgress(long nextOffset, long erasedEvents) {
-    this(nextOffset, erasedEvents, 0);
+    this(nextOffset, erasedEvents, false, 0);
   }
 
   /** Returns the lowest offset that this erasure allows to be read. */
@@ -25,6 +28,7 @@ public record ErasureProgress(long nextOffset, long erasedEvents, long hiddenBel
     return new ErasureProgress(
         Math.max(nextOffset, step.nextOffset),
         erasedEvents + step.erasedEvents,
+        hasOtherKeyEncodings || step.hasOtherKeyEncodings,
         Math.max(hiddenBelow, step.hiddenBelow));
   }
 }

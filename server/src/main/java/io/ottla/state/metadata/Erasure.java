@@ -14,10 +14,13 @@ import java.util.UUID;
  * it can be repeated after a restore or an unclean recovery. Immutable.
  *
  * @param topic the name of the topic
+ * @param keySchemaIds the distinct encodings of the keys: registered schema ids, or 0 for none
  * @param requestedAtMs the wall-clock time of the request
  * @param completedAtMs the wall-clock time of the completion; empty while it is running
  * @param changedAtMs the guarded time at which it began to run or, later, was completed
  * @param erasedEvents the count at its completion, or 0. Until then, the data groups count
+ * @param hasOtherKeyEncodings whether it has retained events whose keys have none of those
+ *     encodings, and so could not match. Like the count, this is set at its completion
  * @param rollbacks the unclean recoveries that preceded its completion
  */
 public record Erasure(
@@ -25,11 +28,13 @@ public record Erasure(
     @JsonProperty("topic_id") UUID topicId,
     @JsonProperty("topic") String topic,
     @JsonProperty("keys") KeyDigests keys,
+    @JsonProperty("key_schema_ids") List<Integer> keySchemaIds,
     @JsonProperty("bound") ErasureBound bound,
     @JsonProperty("requested_at_ms") long requestedAtMs,
     @JsonProperty("completed_at_ms") Optional<Long> completedAtMs,
     @JsonProperty("changed_at_ms") long changedAtMs,
     @JsonProperty("erased_events") long erasedEvents,
+    @JsonProperty("has_other_key_encodings") boolean hasOtherKeyEncodings,
     @JsonProperty("cancelled_jobs") long cancelledJobs,
     @JsonProperty("rollbacks") List<Rollback> rollbacks) {
   /** The maximum number of keys of one erasure. */
@@ -41,13 +46,14 @@ public record Erasure(
   /** The footprint of this record in a view, without its name and digests. */
   private static final int HEAP_BYTES = 400;
 
-  /** The footprint of an end of the bound, or of a rollback. */
+  /** The footprint of an end of the bound, a schema id or a rollback. */
   private static final int ENTRY_HEAP_BYTES = 32;
 
   /** The footprint of the progress in a partition. */
   private static final int PROGRESS_HEAP_BYTES = 96;
 
   public Erasure {
+    keySchemaIds = List.copyOf(keySchemaIds);
     rollbacks = List.copyOf(rollbacks);
   }
 
@@ -80,11 +86,13 @@ public record Erasure(
         restored.id(),
         restored.name(),
         keys,
+        keySchemaIds,
         ErasureBound.ofEpoch(restored.partitions(), lastEpoch),
         requestedAtMs,
         Optional.empty(),
         guardedMs,
         0,
+        false,
         cancelledJobs,
         List.of());
   }
@@ -96,11 +104,13 @@ public record Erasure(
         topicId,
         topic,
         keys,
+        keySchemaIds,
         bound,
         requestedAtMs,
         Optional.empty(),
         guardedMs,
         erasedEvents,
+        hasOtherKeyEncodings,
         cancelledJobs,
         List.of());
   }
@@ -112,11 +122,13 @@ public record Erasure(
         topicId,
         topic,
         keys,
+        keySchemaIds,
         bound.at(command.endOffsets()),
         requestedAtMs,
         Optional.of(now.wallMs()),
         now.guardedMs(),
         Math.max(erasedEvents, command.erasedEvents()),
+        hasOtherKeyEncodings || command.hasOtherKeyEncodings(),
         cancelledJobs,
         command.rollbacks());
   }
@@ -126,7 +138,8 @@ public record Erasure(
     return HEAP_BYTES
         + topic.length()
         + (long) keys.size() * KeyDigests.DIGEST_BYTES
-        + (long) (rollbacks.size() + bound.outboxEnds().size()) * ENTRY_HEAP_BYTES
+        + (long) (keySchemaIds.size() + rollbacks.size() + bound.outboxEnds().size())
+            * ENTRY_HEAP_BYTES
         + (long) bound.ends().size() * (ENTRY_HEAP_BYTES + (isRunning() ? PROGRESS_HEAP_BYTES : 0));
   }
 }

@@ -97,11 +97,13 @@ public final class ErasureTable {
                 topic.id(),
                 topic.name(),
                 start.keys(),
+                start.keySchemaIds(),
                 start.bound(),
                 now.wallMs(),
                 Optional.empty(),
                 now.guardedMs(),
                 0,
+                false,
                 start.cancelledJobs(),
                 List.of()));
   }

@@ -49,7 +49,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
@@ -96,51 +95,87 @@ class KeyErasureTest {
     }
   }
 
-  /**
-   * The topic does not validate. Kafka's serializers can name a subject after the record, or use
-   * another registry.
-   */
-  @ParameterizedTest
-  @CsvSource({
-    "t-key, 3, 3",
-    "com.example.UserId, 0, 3",
-    "com.example.UserId, 3, 0",
-    "'', 0, 0",
-  })
-  void textKeysAreRejectedIfStoredKeysHaveASchema(
-      String subject, int batchesBefore, int batchesAfter) throws IOException {
+  /** Kafka's serializers can name a subject after the record instead of the topic. */
+  @Test
+  void keyWithASchemaAmongPlainKeysIsReadByItsTextAndReportedByErasures() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "none");
+      topic.publish(1, 20);
+      String older = publishKey(topic, register(topic, "com.example.UserId", "string"));
+      topic.publish(1, 3);
+
+      assertThat(erase(topic, "'keys':['u42']")).isEqualTo("0 erased, others remain");
+      assertThat(erase(topic, "'keys_base64':['dTQy']")).isEqualTo("0 erased, others remain");
+      for (String path : List.of("/events", "/search")) {
+        for (String key : List.of("key=u42", "key_base64=dTQy")) {
+          assertThat(topic.get(path + "?topic=t&" + key).findValuesAsString("key"))
+              .containsExactly("u42");
+        }
+        assertThat(topic.get(path + "?topic=t&key=u4").findValuesAsString("key")).isEmpty();
+      }
+
+      String newer = publishKey(topic, register(topic, "com.example.OtherId", "bytes"));
+      String request = "'keys':['u42'],'keys_base64':['%s','%s']";
+      assertThat(erase(topic, request.formatted(newer, newer)))
+          .isEqualTo("1 erased, others remain");
+      assertThat(erase(topic, request.formatted(older, newer))).isEqualTo("1 erased");
+      assertThat(erase(topic, "'keys_base64':['%s']".formatted(older)))
+          .as("plain keys are another encoding too")
+          .isEqualTo("0 erased, others remain");
+    }
+  }
+
+  /** One random UUID in 256 starts with a zero byte. */
+  @Test
+  void keyWithAnUnregisteredIdCountsAsPlain() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "none");
+      register(topic, "com.example.UserId", "string");
+      publishKey(topic, 7);
+      topic.publish(1, 1);
+
+      assertThat(topic.get("/events?topic=t&key=ann").required("events")).hasSize(2);
+      assertThat(erase(topic, "'keys':['ann']")).isEqualTo("2 erased");
+    }
+  }
+
+  @Test
+  void textKeysAreRejectedIfTheKeySubjectExists() throws IOException {
     try (var server = EmbeddedDeployment.open(data)) {
       ErasableTopic topic = createCluster(server).create(2, "none");
       topic.send("POST", "/queue", "{'name':'q','topics':['t']}").ok(201);
-      String path = "/registry/c/subjects/" + subject + "/versions";
-      int id =
-          subject.isEmpty()
-              ? 7
-              : topic
-                  .send("POST", path, "{'schema':'{\\'type\\':\\'string\\'}'}")
-                  .ok(200)
-                  .required("id")
-                  .asInt();
-      String stored =
-          Base64.getEncoder().encodeToString(WireFormat.frame(id, new byte[] {6, 'u', '4', '2'}));
-      topic.publish(1, batchesBefore);
-      topic
-          .send(
-              "POST",
-              "/events",
-              "{'topic':'t','partition':1,'key_base64':'%s','value':1}".formatted(stored))
-          .ok(201);
-      topic.publish(1, batchesAfter);
+      register(topic, "t-key", "string");
 
       topic.send("POST", "/topic/t/erasures", "{'keys':['u42'],'force':true}").invalid("keys");
       topic.send("GET", "/events?topic=t&key=u42", null).invalid("key");
       topic.send("GET", "/search?topic=t&key=u42", null).invalid("key");
       topic.send("POST", "/queue/q/cancel", "{'key':'u42'}").invalid("key");
-
-      String exact = "{'keys_base64':['%s'],'force':true}".formatted(stored);
-      JsonNode erasure = topic.send("POST", "/topic/t/erasures", exact).ok(202);
-      assertThat(topic.awaitErasure(erasure.required("id").asString())).isOne();
     }
+  }
+
+  private static int register(ErasableTopic topic, String subject, String avroType) {
+    String schema = "{'schema':'{\\'type\\':\\'%s\\'}'}".formatted(avroType);
+    String path = "/registry/c/subjects/" + subject + "/versions";
+    return topic.send("POST", path, schema).ok(200).required("id").asInt();
+  }
+
+  /** Publishes the key {@code u42} in Avro, and returns its stored bytes in Base64. */
+  private static String publishKey(ErasableTopic topic, int schemaId) {
+    byte[] key = WireFormat.frame(schemaId, new byte[] {6, 'u', '4', '2'});
+    String stored = Base64.getEncoder().encodeToString(key);
+    String event = "{'topic':'t','partition':1,'key_base64':'%s','value':1}".formatted(stored);
+    topic.send("POST", "/events", event).ok(201);
+    return stored;
+  }
+
+  /** Completes an erasure, and summarizes its status. */
+  private static String erase(ErasableTopic topic, String fields) {
+    String id =
+        topic.send("POST", "/topic/t/erasures", "{" + fields + "}").ok(202).get("id").asString();
+    String erased = topic.awaitErasure(id) + " erased";
+    return topic.status(id).path("has_other_key_encodings").asBoolean(false)
+        ? erased + ", others remain"
+        : erased;
   }
 
   /** A publish would encode the same text, so the erasure would complete and miss the events. */

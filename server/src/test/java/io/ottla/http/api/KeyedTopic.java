@@ -72,9 +72,9 @@ record KeyedTopic(Api api, String name) {
     return skippedOffsets() - before;
   }
 
-  /** Reads a key that no event has, until the index covers at least this many offsets. */
+  /** Reads a binary key that no event has, until the index covers at least this many offsets. */
   void awaitIndexed(long offsets) {
-    await().until(() -> skippedBy(() -> readAll("key_base64=YWJzZW50")) >= offsets);
+    await().until(() -> skippedBy(() -> readAll("key_base64=gA")) >= offsets);
   }
 
   /** Returns the topic's index files in the data directory of a node. */

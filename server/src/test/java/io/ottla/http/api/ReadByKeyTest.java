@@ -224,7 +224,7 @@ class ReadByKeyTest {
     JsonNode raw = topic.get("partition=all&raw=true").ok(200).at("/events/0");
 
     topic.get("key=a").invalid("key");
-    assertThat(topic.values("key_base64=YQ")).isEmpty();
+    assertThat(topic.values("key_base64=YQ")).containsExactly(0);
     String stored = raw.has("key") ? "key" : "key_base64";
     assertThat(topic.values(stored + "=" + urlEncode(raw.get(stored).asString())))
         .containsExactly(0);

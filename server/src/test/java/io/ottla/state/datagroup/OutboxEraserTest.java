@@ -73,6 +73,7 @@ class OutboxEraserTest {
                 new UUID(3, 3),
                 TOPIC,
                 KeyDigests.of(TOPIC, List.of("ann".getBytes(UTF_8))),
+                List.of(0),
                 new ErasureBound(List.of(), new TreeMap<>(Map.of(COORDINATOR, END))),
                 0))) {
       view = MetadataStateMachine.simulate(view, command).view();

@@ -67,7 +67,7 @@ class ErasureTableTest {
 
   private static MetadataCommand complete(long erasedEvents, List<Rollback> rollbacks) {
     return new MetadataCommand.CompleteErasure(
-        new UUID(0, 1), erasedEvents, List.of(9L), rollbacks);
+        new UUID(0, 1), erasedEvents, false, List.of(9L), rollbacks);
   }
 
   private static MetadataCommand start(int number) {
@@ -75,6 +75,7 @@ class ErasureTableTest {
         new UUID(0, number),
         TOPIC,
         KeyDigests.of(TOPIC, List.of(KEY)),
+        List.of(0),
         ErasureBound.ofEpoch(1, 3),
         0);
   }

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param completedAt the time from which the erasure deadline counts; null while it is running
  * @param keyCount the number of distinct keys
  * @param erasedEvents the number of events that it has removed so far
+ * @param hasOtherKeyEncodings whether events remain whose keys are encoded unlike all requested
+ *     keys: with another schema, or with none. They could not match, and may be the same keys
  * @param cancelledJobs the number of unfinished jobs and dead letters that the request has
  *     cancelled
  * @param remainingOffsets the number of offsets that it has yet to examine; null if a leader does
@@ -32,6 +34,7 @@ public record Erasure(
     @Nullable Instant completedAt,
     int keyCount,
     long erasedEvents,
+    boolean hasOtherKeyEncodings,
     long cancelledJobs,
     @Nullable Long remainingOffsets,
     List<WaitingPartition> waiting,
@@ -60,6 +63,7 @@ public record Erasure(
         fields.optionalInstant("completed_at"),
         fields.integer("key_count"),
         fields.number("erased_events"),
+        fields.flag("has_other_key_encodings"),
         fields.number("cancelled_jobs"),
         fields.optionalNumber("remaining_offsets"),
         fields.objects(

@@ -19,7 +19,8 @@ class ErasuresTest {
   private static final String RUNNING =
       """
       {"id":"e","topic":"t","state":"running","requested_at":"2026-01-01T00:00:00Z","completed_at":null,\
-      "key_count":1,"erased_events":0,"cancelled_jobs":0,"remaining_offsets":null,"waiting":[]}\
+      "key_count":1,"erased_events":0,"cancelled_jobs":0,"has_other_key_encodings":false,\
+      "remaining_offsets":null,"waiting":[]}\
       """;
 
   @AutoClose private FakeServer server;

@@ -1,5 +1,6 @@
 package io.ottla.cluster.backup.restore;
 
+import io.ottla.cluster.api.ValueDecoder;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.CommandResult;
@@ -11,6 +12,7 @@ import io.ottla.state.datagroup.ErasureProgress;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.Topic;
+import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -30,6 +32,7 @@ final class ReplayEraser {
   private static final int RECALL_BYTES = 2 << 20;
 
   private final Replay replay;
+  private final SchemaRegistry schemas;
   private final int group;
   private final PartitionReplica replica;
   private final boolean mustFinish;
@@ -37,8 +40,14 @@ final class ReplayEraser {
   /** Where the last run ends that each erasure has left to the restored cluster. */
   private final Map<UUID, Long> skippedTo = new HashMap<>();
 
-  private ReplayEraser(Replay replay, int group, PartitionReplica replica, boolean mustFinish) {
+  private ReplayEraser(
+      Replay replay,
+      SchemaRegistry schemas,
+      int group,
+      PartitionReplica replica,
+      boolean mustFinish) {
     this.replay = replay;
+    this.schemas = schemas;
     this.group = group;
     this.replica = replica;
     this.mustFinish = mustFinish;
@@ -49,9 +58,15 @@ final class ReplayEraser {
    *
    * @param erasures oldest first
    */
-  static void finish(Replay replay, Topic topic, List<Erasure> erasures, RestoreProgress progress)
+  static void finish(
+      Replay replay,
+      SchemaRegistry schemas,
+      Topic topic,
+      List<Erasure> erasures,
+      RestoreProgress progress)
       throws IOException {
-    for (ReplayEraser eraser : ofPartitions(replay, replay.dataGroupNumbers(), topic, true)) {
+    for (ReplayEraser eraser :
+        ofPartitions(replay, schemas, replay.dataGroupNumbers(), topic, true)) {
       eraser.run(erasures, progress);
     }
   }
@@ -64,20 +79,25 @@ final class ReplayEraser {
    */
   static void begin(
       Replay replay,
+      SchemaRegistry schemas,
       List<Integer> groups,
       Topic topic,
       List<Erasure> erasures,
       Set<UUID> hiding,
       RestoreProgress progress)
       throws IOException {
-    for (ReplayEraser eraser : ofPartitions(replay, groups, topic, false)) {
+    for (ReplayEraser eraser : ofPartitions(replay, schemas, groups, topic, false)) {
       eraser.run(erasures, progress);
       eraser.hideSkipped(hiding);
     }
   }
 
   private static List<ReplayEraser> ofPartitions(
-      Replay replay, List<Integer> groups, Topic topic, boolean mustFinish) {
+      Replay replay,
+      SchemaRegistry schemas,
+      List<Integer> groups,
+      Topic topic,
+      boolean mustFinish) {
     List<ReplayEraser> erasers = new ArrayList<>();
     for (int group : groups) {
       for (int partition = 0; partition < topic.partitions(); partition++) {
@@ -85,7 +105,8 @@ final class ReplayEraser {
             .dataGroup(group)
             .partition(topic.id(), partition)
             .ifPresent(
-                replica -> erasers.add(new ReplayEraser(replay, group, replica, mustFinish)));
+                replica ->
+                    erasers.add(new ReplayEraser(replay, schemas, group, replica, mustFinish)));
       }
     }
     return erasers;
@@ -93,7 +114,8 @@ final class ReplayEraser {
 
   private void hideSkipped(Set<UUID> hiding) throws IOException {
     Map<UUID, ErasureProgress> hidden = new HashMap<>();
-    skippedTo.forEach((id, endOffset) -> hidden.put(id, new ErasureProgress(0, 0, endOffset)));
+    skippedTo.forEach(
+        (id, endOffset) -> hidden.put(id, new ErasureProgress(0, 0, false, endOffset)));
     hidden.keySet().retainAll(hiding);
     if (!hidden.isEmpty()) {
       apply(new DataCommand.AdvanceErasures(replica.topicId(), replica.partition(), hidden));
@@ -123,7 +145,9 @@ final class ReplayEraser {
     }
     Step step;
     try {
-      step = ErasurePlanner.nextStep(replica, targets);
+      step =
+          ErasurePlanner.nextStep(
+              replica, key -> ValueDecoder.registeredIdOf(schemas, key), targets);
     } catch (CorruptBatchException e) {
       if (mustFinish) {
         throw e;

@@ -283,7 +283,7 @@ public final class ReplayedCluster implements LogBounds, AutoCloseable {
     for (Topic topic : topics) {
       List<Erasure> erasures =
           repeated.in(topic, newName.orElse(topic.name()), Integer.MAX_VALUE, 0);
-      ReplayEraser.finish(replay, topic, erasures, progress);
+      ReplayEraser.finish(replay, view().schemas(), topic, erasures, progress);
       count += erasures.size();
     }
     summary = summary.withRepeatedErasures(count);

@@ -135,7 +135,8 @@ final class ReplicaWriter {
     Set<UUID> hiding = repeated.laterIds();
     for (Topic topic : repeated.restored().topics()) {
       List<Erasure> erasures = repeated.in(topic, topic.name(), lastEpoch, nowMs);
-      ReplayEraser.begin(replay, groups, topic, erasures, hiding, progress);
+      ReplayEraser.begin(
+          replay, repeated.restored().schemas(), groups, topic, erasures, hiding, progress);
       kept.addAll(erasures);
     }
     if (!kept.isEmpty() && replay.metadata().view().identity().isPresent()) {

@@ -107,7 +107,7 @@ public final class PollTopic {
     ReadableTopic source =
         resolver.topic(request.cluster(), request.topic(), request.filter()).withKey(request.key());
     if (request.isPlainTextKey()) {
-      TextKeys.validateForRead(source.cluster(), source.topic(), "key");
+      TextKeys.validate(source.cluster(), source.topic(), "key");
     }
     long memoryBytes =
         source.filter().memoryBytes() + PARTITION_BYTES * source.topic().partitions();

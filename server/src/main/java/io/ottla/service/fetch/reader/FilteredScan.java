@@ -17,6 +17,7 @@ import io.ottla.storage.index.IndexQuery.Field;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Semaphore;
 import java.util.function.Function;
@@ -84,7 +85,8 @@ public final class FilteredScan {
    */
   private static Optional<IndexQuery> keysOf(ReadFilter filter) {
     if (filter.granted().isEmpty() && filter.key().isPresent()) {
-      return Optional.of(IndexQuery.of(Field.KEY, filter.key().get()));
+      return Optional.of(
+          new IndexQuery(Field.KEY, Set.of(filter.key().get()), filter.keyText().isPresent()));
     }
     return filter
         .requiredEqualities()
@@ -169,9 +171,7 @@ public final class FilteredScan {
   /** The errors of a grant's filter concern foreign events, so only the metric counts them. */
   private Verdict evaluate(StoredRecord record, EventContent event) {
     Verdict granted = filter.evaluateGranted(event);
-    if (granted == Verdict.MATCH
-        && filter.key().isPresent()
-        && !filter.key().get().equals(record.key())) {
+    if (granted == Verdict.MATCH && !filter.matchesKey(record)) {
       return Verdict.NO_MATCH;
     }
     if (granted != Verdict.MATCH || filter.requested().isEmpty()) {

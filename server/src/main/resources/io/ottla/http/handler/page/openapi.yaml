@@ -1142,7 +1142,7 @@ paths:
               properties:
                 cluster: {type: string, description: 'Default: the cluster that has the topic'}
                 keys:
-                  description: Keys that are stored as UTF-8 text. A topic whose keys have a schema rejects plain text.
+                  description: Keys that are stored as UTF-8 text. Plain text is rejected if the subject `TOPIC-key` exists.
                   type: [array, 'null']
                   maxItems: 10000
                   items: {type: string, minLength: 1}
@@ -1800,8 +1800,8 @@ paths:
           in: query
           x-stability: experimental
           description: |
-            Reads the events with this key from all partitions, without a consumer. It is compared with the stored bytes in UTF-8. The read
-            fails with a retriable error while a partition is unavailable. A topic whose keys have a schema rejects plain text.
+            Reads the events with this key from all partitions, without a consumer. It matches the stored bytes in UTF-8, or a decoded string.
+            The read fails with a retriable error while a partition is unavailable. Plain text is rejected if the subject `TOPIC-key` exists.
           schema: {type: string, minLength: 1}
         - name: key_base64
           in: query
@@ -6268,7 +6268,8 @@ components:
     Erasure:
       type: object
       additionalProperties: false
-      required: [id, topic, state, requested_at, completed_at, key_count, erased_events, cancelled_jobs, remaining_offsets, waiting]
+      required: [id, topic, state, requested_at, completed_at, key_count, erased_events, has_other_key_encodings, cancelled_jobs,
+        remaining_offsets, waiting]
       properties:
         id: {type: string}
         topic: {$ref: '#/components/schemas/TopicName'}
@@ -6280,6 +6281,11 @@ components:
         completed_at: {description: The erasure deadline counts from this time. Null while it is running, type: [string, 'null'], format: date-time}
         key_count: {description: The number of distinct keys, type: integer}
         erased_events: {description: 'The number of events that it has removed so far, without those of aborted transactions', type: integer, format: int64}
+        has_other_key_encodings:
+          description: |
+            Whether events remain whose keys are encoded unlike all requested keys: with another registered schema, or with none. They could
+            not match, and may be the same keys. It is final once the erasure is completed.
+          type: boolean
         cancelled_jobs: {description: The number of unfinished jobs and dead letters that the request has cancelled, type: integer, format: int64}
         remaining_offsets: {description: The number of offsets that it has yet to examine. Null if a leader does not respond, type: [integer, 'null'], format: int64}
         waiting:

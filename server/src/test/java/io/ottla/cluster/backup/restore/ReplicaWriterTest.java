@@ -53,7 +53,19 @@ class ReplicaWriterTest {
     KeyDigests keys = KeyDigests.of(id, List.of(key.getBytes(ISO_8859_1)));
     var bound = ErasureBound.ofEpoch(0, 0);
     return new Erasure(
-        id, id, ScriptedBackup.TOPIC, keys, bound, 0, Optional.of(0L), 0, 0, 0, List.of());
+        id,
+        id,
+        ScriptedBackup.TOPIC,
+        keys,
+        List.of(0),
+        bound,
+        0,
+        Optional.of(0L),
+        0,
+        0,
+        false,
+        0,
+        List.of());
   }
 
   private static StageRestore stage(RestoreChain chain, int broker, Erasure erasure)
