@@ -136,7 +136,7 @@ final class MetadataGroup {
     throw notCommitted(isInDoubt, reason);
   }
 
-  /** Ends the retries of all current and future commands. */
+  /** Ends the retries of all current and future commands, whose failures are then not logged. */
   void close() {
     isClosed = true;
   }
@@ -191,8 +191,10 @@ final class MetadataGroup {
     };
   }
 
-  private static ServiceException notCommitted(boolean isInDoubt, String reason) {
-    LOG.warn("metadata command not committed: reason={}", reason);
+  private ServiceException notCommitted(boolean isInDoubt, String reason) {
+    if (!isClosed) {
+      LOG.warn("metadata command not committed: reason={}", reason);
+    }
     if (isInDoubt) {
       return new ServiceException(
           ErrorCode.NOT_COMMITTED, "the change may or may not have been applied: " + reason);

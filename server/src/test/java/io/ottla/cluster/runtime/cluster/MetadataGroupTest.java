@@ -3,7 +3,12 @@ package io.ottla.cluster.runtime.cluster;
 import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
@@ -27,8 +32,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Tests the retry rules for metadata commands whose outcome is unknown. */
 class MetadataGroupTest {
@@ -160,6 +167,32 @@ class MetadataGroupTest {
             submitExpectingError(
                 group, new MetadataCommand.CreateTopic(new UUID(1, 2), "t", 1, CONFIG)))
         .isEqualTo(ErrorCode.NOT_READY);
+  }
+
+  @Test
+  void closedGroupRejectsCommandWithoutWarning() {
+    var metadata = new MetadataGroup(new UnknownOutcomeGroup(), ClusterView.empty(), _ -> {});
+    var command = new MetadataCommand.UnregisterConsumer(7);
+    // Another test's thread may still be initializing the logging.
+    await().until(() -> LoggerFactory.getLogger(MetadataGroup.class) instanceof Logger);
+    var logger = (Logger) LoggerFactory.getLogger(MetadataGroup.class);
+    var appender = new ListAppender<ILoggingEvent>();
+    appender.list = new CopyOnWriteArrayList<>();
+    appender.start();
+    logger.addAppender(appender);
+    logger.setLevel(Level.WARN);
+    try {
+      metadata.close();
+
+      ErrorCode code = errorOf(() -> metadata.submit(command, SUBMIT_TIMEOUT)).code();
+
+      assertThat(code).isEqualTo(ErrorCode.NO_LEADER);
+      assertThat(appender.list)
+          .noneMatch(event -> event.getThreadName().equals(Thread.currentThread().getName()));
+    } finally {
+      logger.setLevel(null);
+      logger.detachAppender(appender);
+    }
   }
 
   private static ErrorCode submitExpectingError(ReplicationGroup group, MetadataCommand command) {
