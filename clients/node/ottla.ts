@@ -66,7 +66,7 @@ export class Ottla {
    * @throws TypeError if JSON cannot represent the event
    */
   async publish(topic: string, event: NewEvent, options: CallOptions = {}): Promise<Receipt> {
-    return new Producer(this.#transport, topic, { batchBytes: 0, signal: signalOf(options) }, { logsFailures: false }).send(event);
+    return new Producer(this.#transport, topic, { batchBytes: 0, signal: signalOf(options) }, { isBuffered: false }).send(event);
   }
 
   /**

@@ -52,6 +52,8 @@ export class Producer {
   readonly #flushes: { number: number; resolve(): void }[] = [];
   #sentCount = 0;
   #bufferedBytes = 0;
+  /** False for the single event of `Ottla.publish`, on which its caller waits. */
+  readonly #isBuffered: boolean;
   #cancelLinger: Cancel | undefined;
   #partitionCount = 1;
   #partitionCountExpiresAtMs = -Infinity;
@@ -59,7 +61,7 @@ export class Producer {
   #idLimitAtMs = -Infinity;
 
   /** Use `Ottla.producer` to create a producer. @internal */
-  constructor(transport: Transport, topic: string, options: ProducerOptions, { logsFailures = true } = {}) {
+  constructor(transport: Transport, topic: string, options: ProducerOptions, { isBuffered = true } = {}) {
     const { lingerMs = 5, batchBytes = 256 << 10, bufferBytes = 8 << 20 } = options;
     this.#transport = transport;
     this.#topic = topic;
@@ -70,7 +72,8 @@ export class Producer {
       if (!Number.isFinite(limit) || limit < 0) throw new RangeError(`${name} must be a finite number of at least 0, not ${limit}.`);
     }
     this.#signal = signalOf(options);
-    this.#loggedCodes = logsFailures ? new Set() : undefined;
+    this.#isBuffered = isBuffered;
+    this.#loggedCodes = isBuffered ? new Set() : undefined;
   }
 
   /**
@@ -135,7 +138,8 @@ export class Producer {
   /** The server recognizes a retry only for a limited time, so the deadline of an event that may be appended never moves. */
   #startCall(batch: PendingEvent[], startMs: number): Call {
     const mayBeAppended = batch.some((event) => event.mayBeAppended);
-    return this.#transport.call({ signal: this.#signal }, mayBeAppended ? startMs : Math.max(startMs, this.#idLimitAtMs));
+    const call = this.#transport.call({ signal: this.#signal }, mayBeAppended ? startMs : Math.max(startMs, this.#idLimitAtMs));
+    return this.#isBuffered ? { ...call, waitsAtLimits: true } : call;
   }
 
   #fail(event: PendingEvent, error: unknown): void {

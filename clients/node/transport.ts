@@ -12,8 +12,9 @@ export interface Options {
   /** Default: the cluster that had the topic first, or else the default cluster. */
   cluster?: string;
   /**
-   * The deadline of a call, including its retries, in milliseconds. Default: 120,000. Streams, consumers and workers have none. It starts
-   * again after `too_many_ids` or `too_many_producers`, unless an attempt may have stored the events.
+   * The deadline of a call, including its retries, in milliseconds. Default: 120,000. Streams, consumers and workers have none. The
+   * default starts again after `too_many_ids` or `too_many_producers`, unless an attempt may have stored the events. A deadline that is
+   * set starts again only for the events of a `producer`.
    */
   timeoutMs?: number;
   /** Receives warnings about retried requests, failed sends and jobs, and lost leases. Default: `console.warn`. */
@@ -28,8 +29,8 @@ export interface CallOptions {
   signal?: AbortSignal;
 }
 
-/** The deadline and the cancellation that all requests and waits of a call share. */
-export type Call = { deadline: Deadline; signal?: AbortSignal };
+/** The deadline and the cancellation that all requests and waits of a call share. `waitsAtLimits` lets the deadline start again. */
+export type Call = { deadline: Deadline; signal?: AbortSignal; waitsAtLimits?: boolean };
 
 /** Sends a request once. */
 export type Send = <T>(request: Request) => Promise<T>;
@@ -73,7 +74,8 @@ export class Transport {
 
   /** Starts a call whose `timeoutMs` counts from `fromMs`, a value of `performance.now()`. */
   call(options: CallOptions = {}, fromMs?: number): Call {
-    return { deadline: new Deadline().start(this.timeoutMs, fromMs), signal: signalOf(options) };
+    const waitsAtLimits = this.options.timeoutMs == null;
+    return { deadline: new Deadline().start(this.timeoutMs, fromMs), signal: signalOf(options), waitsAtLimits };
   }
 
   /** Sends a request that is safe to repeat, with retries. */
@@ -88,7 +90,8 @@ export class Transport {
 
   /**
    * Repeats `attempt` after retriable errors, until the deadline. The final error's `mayBeAppended` covers all attempts. This is the only
-   * retry loop of the library. The deadline starts again after a wait at a transient limit, unless an attempt may have taken effect.
+   * retry loop of the library. With `waitsAtLimits`, the deadline starts again after a wait at a transient limit, unless an attempt may
+   * have taken effect.
    */
   async retry<T>(attempt: (send: Send) => Promise<T>, call: Call): Promise<T> {
     const { deadline, signal } = call;
@@ -107,7 +110,7 @@ export class Transport {
         // An earlier error says more than an attempt that the deadline has cut short.
         if (!lastError || error.code !== 'no_response' || deadline.remainingMs > 0) lastError = error;
       }
-      const waitsAtLimit = !mayBeAppended && TRANSIENT_LIMITS.includes(lastError.code);
+      const waitsAtLimit = call.waitsAtLimits && !mayBeAppended && TRANSIENT_LIMITS.includes(lastError.code);
       if (lastError.retriable && (waitsAtLimit || deadline.remainingMs > 0)) {
         this.#logIfNew(lastError, visit);
         const retryAtMs = visits.get(this.#endpoints[0])?.retryAtMs ?? 0;

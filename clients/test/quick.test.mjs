@@ -386,14 +386,14 @@ describe('a producer', () => {
 
 describe('the limit on ids', () => {
   /** Starts a stub whose clock advances by 80 s with each refusal, so that two of them exceed the default deadline. */
-  async function startLimitedStub(t, respond) {
+  async function startLimitedStub(t, respond, options) {
     const now = performance.now.bind(performance);
     let aheadMs = 0;
     t.mock.method(performance, 'now', () => now() + aheadMs);
     const ids = [];
     const refuse = (code = 'too_many_ids') => ((aheadMs += 80_000), problem(429, code, true));
     const store = (request) => (ids.push(...request.body.events.map((event) => Number(event.id))), stored(request));
-    return { ids, ...(await startStub(t, (request, index) => respond({ request, index, refuse, store }))) };
+    return { ids, ...(await startStub(t, (request, index) => respond({ request, index, refuse, store }), options)) };
   }
 
   const sendAll = (producer, count) => [...range(count).map((id) => producer.send({ id: String(id) })), producer.flush()];
@@ -432,6 +432,20 @@ describe('the limit on ids', () => {
       await assert.rejects(ottla.transaction([{ topic: 't' }]), { code, mayBeAppended: true });
     });
   }
+
+  it('fails a call at a timeout that was set', async (t) => {
+    const respond = ({ index, refuse }) => (index < 4 ? refuse() : problem(400, 'too_late', false));
+    const { ottla } = await startLimitedStub(t, respond, { timeoutMs: 120_000 });
+    await assert.rejects(ottla.publish('t', { id: '0' }), { code: 'too_many_ids', mayBeAppended: false });
+    await assert.rejects(ottla.transaction([{ topic: 't' }], { id: '0' }), { code: 'too_many_ids', mayBeAppended: false });
+  });
+
+  it('delays a producer beyond a timeout that was set', async (t) => {
+    const respond = ({ request, index, refuse, store }) => (index < 3 ? refuse() : store(request));
+    const { ottla, ids } = await startLimitedStub(t, respond, { timeoutMs: 120_000 });
+    await Promise.all(sendAll(ottla.producer('t'), 1));
+    assert.deepEqual(ids, [0]);
+  });
 
   it('does not delay a cancellation', async (t) => {
     const stop = new AbortController();

@@ -477,7 +477,8 @@ class IdLimitTest(StubTest):
 
     def setUp(self):
         super().setUp()
-        self.ottla = Ottla(self.server.url, timeout=29)
+        self.enterContext(patch("ottla._transport._DEFAULT_TIMEOUT", 29))
+        self.ottla = Ottla(self.server.url)
         monotonic = time.monotonic
         self.ahead = 0
         self.enterContext(patch("time.monotonic", lambda: monotonic() + self.ahead))
@@ -522,6 +523,21 @@ class IdLimitTest(StubTest):
             self.ottla.transaction([NewEvent("t", 1)])
             with self.assert_fails(may_be_appended=True):
                 self.ottla.transaction([NewEvent("t", 1)])
+
+    def test_fails_a_call_at_a_timeout_that_was_set(self):
+        ottla = Ottla(self.server.url, timeout=29)
+        # The timeout ends between the attempts, when the retry is logged.
+        self.enterContext(patch("ottla._transport.warn", lambda *_: setattr(self, "ahead", self.ahead + 30)))
+        for call in lambda: ottla.publish("t", 1, id="1"), lambda: ottla.transaction([NewEvent("t", 1)], id="1"):
+            self.reply_in_turn("too_many_ids", problem(400, "too_late", retriable=False))
+            with self.assert_fails(code="too_many_ids", may_be_appended=False):
+                call()
+
+    def test_delays_a_producer_beyond_a_timeout_that_was_set(self):
+        self.ottla = Ottla(self.server.url, timeout=29)
+        self.reply_in_turn(*["too_many_ids"] * 4)
+        self.send_all(1)
+        self.assertEqual(self.server.values, [0])
 
     def test_ends_the_wait_at_the_timeout_of_a_close(self):
         self.server.respond = lambda request: problem(429, "too_many_ids", retriable=True)

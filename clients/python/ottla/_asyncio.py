@@ -44,7 +44,7 @@ class AsyncOttla:
         token: str | Callable[[], str] | None = None,
         tls: ssl.SSLContext | None = None,
         cluster: str | None = None,
-        timeout: float = 120,
+        timeout: float | None = None,
         trace_context: Tracer | None = None,
     ) -> None:
         self._transport = Transport(urls, token, tls, cluster, timeout, trace_context)

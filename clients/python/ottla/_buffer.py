@@ -78,7 +78,7 @@ class Buffer:
         self._loop = io_loop()
         self._transport = transport
         self._topic = topic
-        self._sender = Sender(transport, topic)
+        self._sender = Sender(transport, topic, is_buffered=True)
         self._limits = limits
         self._complete = complete
         self._inbox: deque[BufferedEvent] = deque()

@@ -42,7 +42,8 @@ class Ottla:
         tls: The TLS context. By default, the system's CA certificates are trusted.
         cluster: Default: the cluster that had the topic first, or else the default cluster.
         timeout: The seconds after which a call fails, including its retries. Streams, consumers and workers retry indefinitely.
-            It starts again after `too_many_ids` or `too_many_producers`, unless an attempt may have stored the events.
+            Default: 120, which starts again after `too_many_ids` or `too_many_producers`, unless an attempt may have stored the
+            events. A timeout that is set starts again only for the events of a `producer`.
         trace_context: Returns the W3C headers of the application's active span, for published events. By default, they get the context
             of the event being handled.
 
@@ -57,7 +58,7 @@ class Ottla:
         token: str | Callable[[], str] | None = None,
         tls: ssl.SSLContext | None = None,
         cluster: str | None = None,
-        timeout: float = 120,
+        timeout: float | None = None,
         trace_context: Tracer | None = None,
     ) -> None:
         self._transport = Transport(urls, token, tls, cluster, timeout, trace_context)

@@ -53,7 +53,7 @@ def _is_at_id_limit(failed: Mapping[PendingEvent, OttlaError]) -> bool:
 
 async def publish(transport: Transport, topic: str, event: PendingEvent) -> Receipt:
     """See `Ottla.publish`. Runs on the I/O loop."""
-    await Sender(transport, topic).deliver([event], time.monotonic() + transport.timeout)
+    await Sender(transport, topic, is_buffered=False).deliver([event], time.monotonic() + transport.timeout)
     if isinstance(event.result, Exception):
         raise event.result
     assert event.result
@@ -63,8 +63,9 @@ async def publish(transport: Transport, topic: str, event: PendingEvent) -> Rece
 class Sender:
     """Sends batches to one topic. Owned by the I/O loop."""
 
-    def __init__(self, transport: Transport, topic: str) -> None:
+    def __init__(self, transport: Transport, topic: str, *, is_buffered: bool) -> None:
         self._transport = transport
+        self._is_buffered = is_buffered
         self._topic = topic
         self._path = transport.path("events", topic=topic)
         #: Half the size of the smallest batch that was rejected as too large.
@@ -86,7 +87,7 @@ class Sender:
         # The server recognizes a retry only for a limited time, so the deadline of an event that may be appended never moves.
         if not any(event.may_be_appended for event in batch):
             deadline = max(deadline, self._id_limit_at + self._transport.timeout)
-        call = Call(self._transport, deadline - time.monotonic())
+        call = Call(self._transport, deadline - time.monotonic(), is_buffered=self._is_buffered)
         if any(event.has_id for event in batch):
             failed = await self._post_with_ids(batch, call, on_retry)
         else:

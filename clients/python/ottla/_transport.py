@@ -20,6 +20,7 @@ from ._loop import run_async, until_stopped
 from ._tokens import Tokens, token_failed
 from ._trace import Tracer, current_trace_context
 
+_DEFAULT_TIMEOUT = 120
 _MAX_ATTEMPT_SECONDS = 30
 _MAX_RETRY_AFTER_SECONDS = 60
 _FAILURES_PER_WARNING = 30
@@ -69,14 +70,15 @@ class Transport:
         token: str | Callable[[], str] | None,
         tls: ssl.SSLContext | None,
         cluster: str | None,
-        timeout: float,
+        timeout: float | None,
         tracer: Tracer | None,
     ) -> None:
-        if not 0 < timeout < math.inf:
+        if timeout is not None and not 0 < timeout < math.inf:
             raise ValueError(f"The timeout must be a positive number of seconds, not {timeout}.")
         self.endpoints = [Endpoint(url, tls) for url in urls.split(",")]
         self.tokens = Tokens(token)
-        self.timeout = timeout
+        self.timeout = timeout or _DEFAULT_TIMEOUT
+        self.has_default_timeout = timeout is None
         #: The index of the endpoint in use. Owned by the I/O loop.
         self.node = 0
         self._cluster = cluster or None
@@ -111,8 +113,9 @@ class Transport:
 class Call:
     """The attempts to send one request, and the waits between them. It ends after `timeout` seconds. Owned by the I/O loop."""
 
-    def __init__(self, transport: Transport, timeout: float = math.inf, *, is_retried: bool = True) -> None:
+    def __init__(self, transport: Transport, timeout: float = math.inf, *, is_retried: bool = True, is_buffered: bool = False) -> None:
         self._transport = transport
+        self._waits_at_limits = is_buffered or transport.has_default_timeout
         self.deadline = time.monotonic() + timeout
         self._share = timeout / len(transport.endpoints) if is_retried else timeout
         self._has_repeated_for_token = False
@@ -169,6 +172,7 @@ class Call:
         """Waits before the next attempt. Returns whether there is time for one.
 
         The deadline starts again after a wait at a transient limit, unless `error.may_be_appended`, which must cover all attempts.
+        A timeout that the application has set starts again only for buffered events, on which no caller waits directly.
         """
         self.failures += 1
         if self._has_time() and ((error.code, error.status) != self._last_cause or self.failures % _FAILURES_PER_WARNING == 1):
@@ -176,7 +180,7 @@ class Call:
         self._last_cause = error.code, error.status
         backoff = min(0.025 * (1 << min(self.failures, 6)), 1) * random.uniform(1, 2)
         retry_at = max(time.monotonic() + backoff, self._retry_at.get(self._transport.node, -math.inf))
-        if error.code in _TRANSIENT_LIMITS and not error.may_be_appended:
+        if self._waits_at_limits and error.code in _TRANSIENT_LIMITS and not error.may_be_appended:
             self.deadline = retry_at + self._transport.timeout
             self._share = self._transport.timeout / len(self._transport.endpoints)
         await asyncio.sleep(min(retry_at, self.deadline) - time.monotonic())

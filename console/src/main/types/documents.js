@@ -184,7 +184,7 @@ var AuditEntry;
 
 /**
  * @typedef {{code: (string|undefined), detail: (string|undefined), retriable: (boolean|undefined), reasons: (!Array<string>|undefined),
- *   status: (number|undefined), field: (string|undefined)}}
+ *   status: (number|undefined), field: (string|undefined), end_offset: (number|undefined)}}
  */
 var ProblemDocument;
 

@@ -56,7 +56,7 @@ class ConsumeCommandTest {
         200,
         "{\"topic\":\"liked\",\"events\":["
             + String.join(",", events)
-            + "],\"next_offset\":%1$s,\"last_stable_offset\":%1$s,\"end_offset\":%1$s}"
+            + "],\"next_offset\":%1$s,\"cursor\":\"c%1$s\",\"last_stable_offset\":%1$s,\"end_offset\":%1$s}"
                 .formatted(nextOffset));
   }
 
@@ -96,7 +96,7 @@ class ConsumeCommandTest {
   @Test
   void readsAcrossMultipleResponsesAndOffsetGaps() {
     stubFetch(QUERY + "&partition=1&offset=5", 6);
-    stubFetch(QUERY + "&partition=1&offset=6", 7, eventJson(1, 6, 2, "6"));
+    stubFetch(QUERY + "&partition=1&cursor=c6", 7, eventJson(1, 6, 2, "6"));
 
     assertThat(shell.run("consume", "liked", "-p", "1").out()).isEqualTo("6\n");
   }
@@ -250,7 +250,7 @@ class ConsumeCommandTest {
         eventJson(0, 2, 3, "2"));
     String longPollQuery = QUERY.replace("wait_ms=1000", "wait_ms=10000");
     stubFetch(
-        longPollQuery.replace("max_events=100000", "max_events=4") + "&partition=0&offset=3",
+        longPollQuery.replace("max_events=100000", "max_events=4") + "&partition=0&cursor=c3",
         4,
         eventJson(0, 3, 4, "3"));
     stubFetch(
@@ -263,6 +263,22 @@ class ConsumeCommandTest {
     Result result = shell.run("consume", "liked", "-p0", "--follow", "-c", "4");
 
     assertThat(result.out()).isEqualTo("0\n1\n2\n3\n");
+  }
+
+  @Test
+  void followContinuesWhereARewindHasTruncatedThePartition() {
+    String query = QUERY.replace("max_events=100000", "max_events=3") + "&partition=0";
+    stubFetch(query + "&offset=0", 2, eventJson(0, 0, 1, "0"), eventJson(0, 1, 2, "1"));
+    shell.server.stub(
+        query.replace("wait_ms=1000", "wait_ms=10000") + "&cursor=c2",
+        422,
+        "{\"code\":\"offset_beyond_end\",\"retriable\":false,\"end_offset\":1}");
+    stubFetch(query.replace("wait_ms=1000", "wait_ms=0") + "&offset=1", 2, eventJson(0, 1, 3, "2"));
+
+    Result result = shell.run("consume", "liked", "-p0", "--follow", "-c", "3");
+
+    assertThat(result.out()).isEqualTo("0\n1\n2\n");
+    assertThat(result.err()).contains("partition 0 was truncated at offset 1");
   }
 
   @Test
@@ -299,7 +315,7 @@ class ConsumeCommandTest {
     shell.server.stub(
         "GET /topic/moved?cluster=c1", 200, TOPIC_WITH_LEADERS.replace("liked", "moved"));
     stubFetch(query + "&partition=1&offset=5", 6, eventJson(1, 5, 1, "5"));
-    stubFetch(query + "&partition=1&offset=6", 7, eventJson(1, 6, 2, "6"));
+    stubFetch(query + "&partition=1&cursor=c6", 7, eventJson(1, 6, 2, "6"));
 
     assertThat(shell.run("consume", "moved", "-p1").out()).isEqualTo("5\n6\n");
   }
@@ -325,12 +341,12 @@ class ConsumeCommandTest {
 
   @Test
   void waitsForEventsBehindOpenTransaction() {
-    String query = QUERY + "&partition=0&offset=0";
+    String query = QUERY + "&partition=0&cursor=c0";
     for (int i = 0; i < 40; i++) {
       shell.server.stub(
-          query,
+          i == 0 ? QUERY + "&partition=0&offset=0" : query,
           200,
-          "{\"events\":[],\"next_offset\":0,\"end_offset\":2,\"last_stable_offset\":0}");
+          "{\"events\":[],\"next_offset\":0,\"cursor\":\"c0\",\"end_offset\":2,\"last_stable_offset\":0}");
     }
     stubFetch(query, 2, eventJson(0, 1, 10, "1"));
 
@@ -344,7 +360,7 @@ class ConsumeCommandTest {
     shell.server.stub(
         query,
         200,
-        "{\"events\":[],\"next_offset\":5,\"last_stable_offset\":5,\"end_offset\":5,\"from_leader\":false}");
+        "{\"events\":[],\"next_offset\":5,\"cursor\":\"c5\",\"last_stable_offset\":5,\"end_offset\":5,\"from_leader\":false}");
     stubFetch(query, 7, eventJson(1, 6, 30, "6"));
 
     assertThat(shell.run("consume", "liked", "-p1", "-o", "1970-01-01T00:00:00.025Z").out())

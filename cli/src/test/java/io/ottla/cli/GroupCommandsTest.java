@@ -192,11 +192,11 @@ class GroupCommandsTest {
         query + "&partition=0" + from,
         200,
         "{\"events\":[{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"timestamp\":5,\"uid\":\"u\"}],"
-            + "\"next_offset\":2,\"last_stable_offset\":2,\"end_offset\":2}");
+            + "\"next_offset\":2,\"cursor\":\"c2\",\"last_stable_offset\":2,\"end_offset\":2}");
     shell.server.stub(
         query + "&partition=1" + from,
         200,
-        "{\"events\":[],\"next_offset\":7,\"last_stable_offset\":7,\"end_offset\":7}");
+        "{\"events\":[],\"next_offset\":7,\"cursor\":\"c7\",\"last_stable_offset\":7,\"end_offset\":7}");
 
     Result result = shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to", "2026-01-01");
 

@@ -33,12 +33,17 @@ export async function follow(start, listener, signal) {
         return;
       }
       const response = /** @type {!EventsResponse} */ (parseEvents(text));
-      position = partition === '' ? { cursor: response.cursor } : { offset: response.next_offset, topic_id: response.topic_id };
+      position = partition === '' ? { cursor: response.cursor } : { cursor: response.cursor, topic_id: response.topic_id };
       listener.onResponse(response, position);
       delayMs = text.length < LARGE_RESPONSE_CHARACTERS && !response.scan_limit_reached ? POLL_INTERVAL_MS : 0;
     } catch (problem) {
       if (signal.aborted) {
         return;
+      }
+      if (problem instanceof Problem && problem.code === 'offset_beyond_end') {
+        // A rewind has truncated the partition, and new events reuse the offsets.
+        position = { offset: problem.document.end_offset };
+        continue;
       }
       listener.onError(problem);
       if (isPermanent(problem)) {

@@ -34,8 +34,8 @@ final class PartitionSource {
 
   private volatile long nextOffset;
 
-  /** The timestamp of the last event that was fetched, in epoch milliseconds. */
-  private @Nullable Long lastTimestampMs;
+  /** The cursor of {@code nextOffset}; null until a fetch from there has returned one. */
+  private @Nullable String cursor;
 
   private boolean hasFetched;
   private boolean blockedByTransaction;
@@ -125,23 +125,21 @@ final class PartitionSource {
     PartitionPage page = retrier.call(() -> read(request));
     printer.reportFilterErrors(page);
     nextOffset = page.nextOffset();
+    cursor = page.cursor();
     blockedByTransaction = page.blockedByTransaction();
     startTimestampMs = null;
     hasFetched = true;
-    if (!page.events().isEmpty()) {
-      lastTimestampMs = page.events().getLast().record().timestamp();
-    }
     return page.events();
   }
 
   /**
    * Like {@link #fetch}, but also continues if a rewind has truncated the partition. New events
-   * then reuse the offsets, so it resumes after the timestamp of the last event, or else at the
-   * end.
+   * then reuse the offsets, so it resumes where the partition was truncated.
    */
   List<JsonEvent> follow(ReadRequest request, long initialEndOffset) throws InterruptedException {
     try {
-      return fetch(request);
+      // Only a cursor detects a rewind, so a fetch without one must not wait.
+      return fetch(cursor == null ? request.withMaxWait(Duration.ZERO) : request);
     } catch (OttlaException e) {
       boolean hasExisted = hasFetched || nextOffset <= initialEndOffset;
       if (!hasExisted
@@ -151,7 +149,7 @@ final class PartitionSource {
       }
       printer.reportTruncation(partition, endOffset);
       nextOffset = endOffset;
-      startTimestampMs = lastTimestampMs == null ? null : lastTimestampMs + 1;
+      cursor = null;
       return List.of();
     }
   }
@@ -166,6 +164,9 @@ final class PartitionSource {
 
   private PartitionPage read(ReadRequest request) {
     try {
+      if (cursor != null) {
+        return reader.readAfter(request, partition, cursor);
+      }
       return startTimestampMs == null
           ? reader.read(request, partition, nextOffset)
           : reader.read(
@@ -176,6 +177,7 @@ final class PartitionSource {
         // Retention has removed the events at nextOffset.
         nextOffset = startOffset;
         startTimestampMs = null;
+        cursor = null;
         return reader.read(request, partition, startOffset);
       }
       throw e;

@@ -57,7 +57,8 @@ public final class StartUpTraining {
   private static final String EVENTS =
       """
       {"events":[{"topic":"t","partition":0,"offset":0,"uid":"u","timestamp":1764000000000,"key":"k",\
-      "value":{"a":1},"headers":{"h":"v"}}],"next_offset":1,"last_stable_offset":1,"end_offset":1}\
+      "value":{"a":1},"headers":{"h":"v"}}],"next_offset":1,"cursor":"c",\
+      "last_stable_offset":1,"end_offset":1}\
       """;
   private static final String[][] COMMANDS = {
     {"topic", "list"},

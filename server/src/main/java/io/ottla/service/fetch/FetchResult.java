@@ -13,6 +13,7 @@ import java.util.List;
  * @param startOffset the offset at which the read started
  * @param nextOffset the offset for the next fetch. Do not derive it from the last record, since
  *     offsets may have gaps
+ * @param leaderEpoch the leader epoch of the record before {@code nextOffset}; -1 if unknown
  * @param offsets the partition's offsets
  * @param fromLeader false if no leader was ready, and the read was served by the most up-to-date
  *     replica with a trusted state
@@ -24,9 +25,15 @@ public record FetchResult(
     List<RecordRun> runs,
     long startOffset,
     long nextOffset,
+    int leaderEpoch,
     LogOffsets offsets,
     boolean fromLeader,
     ScanSummary scan) {
+  /** Returns the position for the next fetch. */
+  public PartitionCursor cursor() {
+    return new PartitionCursor(topic.id(), partition, nextOffset, leaderEpoch);
+  }
+
   /** Returns the records of all runs in one list. */
   public List<StoredRecord> records() {
     return RecordRun.records(runs);

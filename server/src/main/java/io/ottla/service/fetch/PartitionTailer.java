@@ -67,6 +67,9 @@ public final class PartitionTailer implements AutoCloseable {
    */
   private OptionalLong untilOffset = OptionalLong.empty();
 
+  /** The cursor's leader epoch until the position has been checked for truncation, or else -1. */
+  private int unvalidatedEpoch;
+
   /** The scan of the current response. */
   private FilteredScan scan;
 
@@ -94,6 +97,7 @@ public final class PartitionTailer implements AutoCloseable {
             .or(request::offset)
             .map(OptionalLong::of)
             .orElse(OptionalLong.empty());
+    this.unvalidatedEpoch = request.cursor().map(PartitionCursor::leaderEpoch).orElse(-1);
     this.waiter =
         cluster.waiters().register(List.of(new PartitionId(topic.id(), request.partition())));
   }
@@ -223,7 +227,17 @@ public final class PartitionTailer implements AutoCloseable {
   public long seek(long offset) {
     long previous = nextOffset.orElseThrow();
     nextOffset = OptionalLong.of(offset);
+    unvalidatedEpoch = -1;
     return previous;
+  }
+
+  /** Returns the cursor of an offset in the partition's present log. */
+  public PartitionCursor cursorAt(long offset) {
+    int leaderEpoch =
+        selectSource()
+            .map(source -> source.reader().epochBefore(topic.id(), request.partition(), offset))
+            .orElse(-1);
+    return new PartitionCursor(topic.id(), request.partition(), offset, leaderEpoch);
   }
 
   /**
@@ -234,6 +248,7 @@ public final class PartitionTailer implements AutoCloseable {
   public OptionalLong restart() {
     OptionalLong previous = nextOffset;
     nextOffset = OptionalLong.empty();
+    unvalidatedEpoch = -1;
     return previous;
   }
 
@@ -272,9 +287,30 @@ public final class PartitionTailer implements AutoCloseable {
         return Optional.empty();
       }
     }
-    return source.isEmpty() || nextOffset.isEmpty()
+    return source.isEmpty()
+            || nextOffset.isEmpty()
+            || !validatePosition(source.get(), nextOffset.getAsLong())
         ? Optional.empty()
         : read(source.get(), nextOffset.getAsLong());
+  }
+
+  /**
+   * Rejects a cursor behind the point at which the log was truncated, because new events may have
+   * reused the offsets. Returns false if the replica cannot tell, such as a follower that lags.
+   */
+  private boolean validatePosition(ReadSource source, long offset) {
+    if (unvalidatedEpoch < 0) {
+      return true;
+    }
+    var epochEnd = source.reader().endOfEpoch(topic.id(), request.partition(), unvalidatedEpoch);
+    if (epochEnd.isPresent() && epochEnd.get().endOffset() >= offset) {
+      unvalidatedEpoch = -1;
+      return true;
+    }
+    if (epochEnd.isPresent() && source.isLeader()) {
+      throw positionTruncated(offset, epochEnd.get().endOffset());
+    }
+    return false;
   }
 
   private Optional<ReadSource> selectSource() {
@@ -332,6 +368,7 @@ public final class PartitionTailer implements AutoCloseable {
             runs,
             offset,
             position,
+            source.reader().epochBefore(topic.id(), request.partition(), position),
             offsets,
             source.isLeader(),
             scan.summary()));
@@ -382,6 +419,15 @@ public final class PartitionTailer implements AutoCloseable {
     return ServiceError.of(
             ErrorCode.OFFSET_BEYOND_END,
             "partition %d of topic %s ends at offset %d; offset %d is from another topic or from lost data"
+                .formatted(request.partition(), topic.name(), endOffset, offset))
+        .with(new ErrorDetail.EndOffset(endOffset))
+        .exception();
+  }
+
+  private ServiceException positionTruncated(long offset, long endOffset) {
+    return ServiceError.of(
+            ErrorCode.OFFSET_BEYOND_END,
+            "partition %d of topic %s was truncated at offset %d; the cursor's offset %d is from lost data"
                 .formatted(request.partition(), topic.name(), endOffset, offset))
         .with(new ErrorDetail.EndOffset(endOffset))
         .exception();

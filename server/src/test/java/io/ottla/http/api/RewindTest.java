@@ -34,6 +34,8 @@ import io.ottla.storage.bucket.FaultyStore.Fault;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.Operation;
 import io.ottla.storage.bucket.TestBucketSettings;
+import io.ottla.testkit.EventSource;
+import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -107,6 +109,38 @@ class RewindTest {
       backUp(api);
       api.restore(rewindTo(result.required("undo_at").asString()), "{}").ok(201);
       assertThat(values(api)).containsExactly("good", "bad", "worse");
+    }
+  }
+
+  @Test
+  void cursorOfOnePartitionDetectsThatNewEventsHaveReusedItsOffsets() throws IOException {
+    try (var server = open(new SystemDisk())) {
+      Api api = server.api();
+      createCluster(api);
+      String good = populate(api);
+      String path = "/events?topic=t&partition=0";
+      String keptCursor = api.get(path + "&max_events=1").ok(200).required("cursor").asString();
+      String lostCursor = api.get(path).ok(200).required("cursor").asString();
+      URI url = URI.create("http://127.0.0.1:" + server.port());
+      String lostId;
+      try (EventSource source = EventSource.open(url, path + "&offset=1", "")) {
+        lostId = source.readEvent(HangTimeout.DURATION).orElseThrow().id();
+      }
+
+      rewind(api, good);
+      publish(api, "new1");
+      publish(api, "new2");
+
+      assertThat(api.get(path + "&cursor=" + keptCursor).ok(200).findValuesAsString("value"))
+          .containsExactly("new1", "new2");
+      JsonNode problem = api.get(path + "&cursor=" + lostCursor).problem(422, "offset_beyond_end");
+      assertThat(problem.required("end_offset").asInt()).isEqualTo(1);
+      try (EventSource source = EventSource.open(url, path + "&from=latest", lostId)) {
+        assertThat(source.readEvent(HangTimeout.DURATION).orElseThrow().type())
+            .isEqualTo("skipped");
+        JsonNode event = source.readEvent(HangTimeout.DURATION).orElseThrow().json();
+        assertThat(event.required("value").asString()).isEqualTo("new1");
+      }
     }
   }
 

@@ -124,6 +124,7 @@ final class GroupMember {
               transport.callWithRetries(
                   request,
                   timeout,
+                  false,
                   message -> LOG.log(Level.WARNING, message),
                   GroupMember::parseCommit));
     }

@@ -104,7 +104,7 @@ final class Lease implements Job.Claim {
             queue.cluster(), Map.of("queue", queue.name(), "accept", token), events);
     accepting = true;
     try {
-      Transactions.commit(queue.transport(), request, Retries.DEFAULT_TIMEOUT, queue::warn);
+      Transactions.commit(queue.transport(), request, Retries.DEFAULT_TIMEOUT, true, queue::warn);
       accepted = true;
     } finally {
       accepting = false;

@@ -85,6 +85,23 @@ public final class OttlaReader implements AutoCloseable {
   }
 
   /**
+   * Continues a read of a partition. Unlike a read from an offset, it detects that a rewind has
+   * replaced events.
+   *
+   * @param request the topic and fetch limits
+   * @param partition the partition number
+   * @param cursor the cursor of a page of this partition, which may be stored
+   * @return the events and the cursor for the next read
+   * @throws OttlaException with code {@code offset_beyond_end} if events before the cursor were
+   *     lost. New events start at its attribute {@code end_offset}
+   */
+  public PartitionPage readAfter(ReadRequest request, int partition, String cursor) {
+    return call(
+        eventsRequest(request).query("partition", partition).query("cursor", cursor),
+        PageParser::partitionPage);
+  }
+
+  /**
    * Reads all partitions of a topic, or the events of {@linkplain ReadRequest#withKey(byte[]) one
    * key}, without a consumer group. A {@code read} grant is sufficient.
    *
@@ -199,7 +216,11 @@ public final class OttlaReader implements AutoCloseable {
     return timeout.isZero()
         ? transport.call(request, parser)
         : transport.callWithRetries(
-            request, timeout, message -> LOG.log(System.Logger.Level.WARNING, message), parser);
+            request,
+            timeout,
+            false,
+            message -> LOG.log(System.Logger.Level.WARNING, message),
+            parser);
   }
 
   @Override

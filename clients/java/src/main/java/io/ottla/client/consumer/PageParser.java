@@ -74,6 +74,7 @@ final class PageParser {
     return new PartitionPage(
         parsed.events(),
         fields.number("next_offset"),
+        fields.text("cursor"),
         isBlockedByTransaction(fields),
         fields.count("filter_errors"),
         fields.isTrue("scan_limit_reached"));

@@ -8,6 +8,7 @@ import java.util.List;
  *
  * @param events see {@link Page#events}
  * @param nextOffset the next offset to read
+ * @param cursor the position for {@link OttlaReader#readAfter}
  * @param blockedByTransaction whether an open Kafka transaction keeps existing events at {@code
  *     nextOffset} from being read
  * @param filterErrors see {@link Page#filterErrors}
@@ -17,6 +18,7 @@ import java.util.List;
 public record PartitionPage(
     List<JsonEvent> events,
     long nextOffset,
+    String cursor,
     boolean blockedByTransaction,
     long filterErrors,
     boolean scanLimitReached)

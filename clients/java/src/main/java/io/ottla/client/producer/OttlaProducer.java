@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  * send with each error code is also logged.
  *
  * <p>While the server refuses new ids with {@code too_many_ids}, sends and transactions wait
- * without a time limit, unless an earlier attempt may have appended them. {@link #close(Duration)}
- * ends that.
+ * without a time limit, unless an earlier attempt may have appended them, or {@link
+ * ProducerConfig.Builder#deliveryTimeout} is set. {@link #close(Duration)} fails the waiting
+ * records, and an interrupt ends the wait of a transaction.
  *
  * <p>Buffered records keep the JVM alive until they have been appended or have failed. If a signal
  * or {@link System#exit} ends it before {@link #close}, they may be lost, and a warning is printed
@@ -169,7 +170,8 @@ public final class OttlaProducer implements AutoCloseable {
         request.header(name, value);
       }
     }
-    return Transactions.commit(transport, request, config.deliveryTimeout, config::warn);
+    return Transactions.commit(
+        transport, request, config.deliveryTimeout, config.hasDefaultDeliveryTimeout, config::warn);
   }
 
   private Callback chain(
@@ -243,6 +245,9 @@ public final class OttlaProducer implements AutoCloseable {
 
   /**
    * Stops accepting records, and blocks until the buffered ones have been appended or have failed.
+   * That takes up to {@code deliveryTimeout}. With its default, there is no bound while the server
+   * refuses new ids; use {@link #close(Duration)} for one. An interrupt ends the wait: the
+   * remaining records fail with code {@code closed}, and the thread stays interrupted.
    */
   @Override
   public void close() {

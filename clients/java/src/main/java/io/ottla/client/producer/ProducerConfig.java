@@ -35,6 +35,11 @@ public final class ProducerConfig {
   final Duration maxBlock;
   final Compression compression;
   final Duration deliveryTimeout;
+
+  /** Only a default timeout starts again at the limit on ids. */
+  final boolean hasDefaultMaxBlock;
+
+  final boolean hasDefaultDeliveryTimeout;
   final Duration retryBackoff;
   final boolean enableIdempotence;
   final LongSupplier deliveryClock;
@@ -49,6 +54,8 @@ public final class ProducerConfig {
     maxBlock = builder.maxBlock;
     compression = builder.compression;
     deliveryTimeout = builder.deliveryTimeout;
+    hasDefaultMaxBlock = builder.hasDefaultMaxBlock;
+    hasDefaultDeliveryTimeout = builder.hasDefaultDeliveryTimeout;
     retryBackoff = builder.retryBackoff;
     enableIdempotence = builder.enableIdempotence;
     deliveryClock = builder.deliveryClock;
@@ -102,6 +109,8 @@ public final class ProducerConfig {
     private Duration maxBlock = Duration.ofMinutes(1);
     private Compression compression = Compression.GZIP;
     private Duration deliveryTimeout = Retries.DEFAULT_TIMEOUT;
+    private boolean hasDefaultMaxBlock = true;
+    private boolean hasDefaultDeliveryTimeout = true;
     private Duration retryBackoff = Duration.ofMillis(100);
     private boolean enableIdempotence = true;
     private LongSupplier deliveryClock = System::nanoTime;
@@ -115,6 +124,13 @@ public final class ProducerConfig {
     /** Lets a test expire the timeouts, with a clock ahead of {@link System#nanoTime}. */
     Builder deliveryClock(LongSupplier nanos) {
       deliveryClock = nanos;
+      return this;
+    }
+
+    /** Lets a test replace the default timeouts with those that it has set so far. */
+    Builder timeoutsAsDefaults() {
+      hasDefaultMaxBlock = true;
+      hasDefaultDeliveryTimeout = true;
       return this;
     }
 
@@ -164,14 +180,15 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets how long {@code send} may block while the buffer is full. The time starts again whenever
-     * the producer has waited because of {@code too_many_ids}.
+     * Sets how long {@code send} may block while the buffer is full. Only the default starts again
+     * whenever the producer has waited because of {@code too_many_ids}.
      *
      * @param maxBlock zero or more; 60 s by default
      * @return this builder
      */
     public Builder maxBlock(Duration maxBlock) {
       this.maxBlock = maxBlock;
+      hasDefaultMaxBlock = false;
       return this;
     }
 
@@ -187,14 +204,16 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets how long a record is retried, measured from the call to {@code send}. The time starts
-     * again after each {@code too_many_ids}, unless the record may have been appended.
+     * Sets how long a record is retried, measured from the call to {@code send}. At the limit on
+     * ids, a record or transaction fails with {@code too_many_ids} after this time. Only the
+     * default starts again after each such refusal, unless the record may have been appended.
      *
      * @param deliveryTimeout at least 1 ms; 120 s by default
      * @return this builder
      */
     public Builder deliveryTimeout(Duration deliveryTimeout) {
       this.deliveryTimeout = deliveryTimeout;
+      hasDefaultDeliveryTimeout = false;
       return this;
     }
 

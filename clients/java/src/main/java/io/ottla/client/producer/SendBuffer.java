@@ -78,12 +78,15 @@ final class SendBuffer {
     }
   }
 
-  /** Waits for up to {@code maxBlock}, which starts again with each {@link #onIdLimit}. */
+  /** Waits for up to {@code maxBlock}, whose default starts again with each {@link #onIdLimit}. */
   private void awaitSpace(BooleanSupplier ready) throws InterruptedException {
     long startNanos = config.deliveryClock.getAsLong();
     while (!ready.getAsBoolean()) {
       long nowNanos = config.deliveryClock.getAsLong();
-      long waitedNanos = Math.min(nowNanos - startNanos, nowNanos - idLimitNanos);
+      if (config.hasDefaultMaxBlock && idLimitNanos - startNanos > 0) {
+        startNanos = idLimitNanos;
+      }
+      long waitedNanos = nowNanos - startNanos;
       if (isSenderThread() || waitedNanos >= NANOSECONDS.convert(config.maxBlock)) {
         throw OttlaException.of("buffer_full", "The producer's buffer is full.");
       }

@@ -43,8 +43,9 @@ import org.jspecify.annotations.Nullable;
  * <p>After a {@code 413}, a batch is sent in smaller requests, one after another. Sequenced records
  * that may have been appended fail instead, because a different request could duplicate them.
  *
- * <p>After {@code too_many_ids}, the delivery timeout of the batch and of the records behind it
- * starts again. The next request has half as many records, because a large one may never fit.
+ * <p>After {@code too_many_ids}, the default delivery timeout of the batch and of the records
+ * behind it starts again. The next request has half as many records, because a large one may never
+ * fit.
  */
 final class TopicSender {
   private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
@@ -172,7 +173,8 @@ final class TopicSender {
             && incomplete(batch).size() == incompleteBefore
             && !aborted.getAsBoolean()) {
           long delayNanos = retries.onFailure(lastFailure);
-          pause(isAtIdLimit ? delayNanos : Math.min(delayNanos, longestRemainingNanos()));
+          boolean waitsAtLimit = isAtIdLimit && config.hasDefaultDeliveryTimeout;
+          pause(waitsAtLimit ? delayNanos : Math.min(delayNanos, longestRemainingNanos()));
         }
         if (isAtIdLimit) {
           resumeAfterIdLimit();
@@ -183,10 +185,12 @@ final class TopicSender {
     }
 
     private void resumeAfterIdLimit() {
-      long nowNanos = config.deliveryClock.getAsLong();
-      idLimitNanos = nowNanos;
-      onIdLimit.accept(nowNanos);
-      restartTimeouts(nowNanos);
+      if (config.hasDefaultDeliveryTimeout) {
+        long nowNanos = config.deliveryClock.getAsLong();
+        idLimitNanos = nowNanos;
+        onIdLimit.accept(nowNanos);
+        restartTimeouts(nowNanos);
+      }
       maxRequestRecords = Math.max(1, records.size() / 2);
     }
 
@@ -221,7 +225,11 @@ final class TopicSender {
               willBeResent && record.number <= records.get(records.size() - 1).number;
           String cause = lastFailure == null ? "" : " Last error: " + lastFailure.getMessage();
           String message = "Not delivered within " + config.deliveryTimeout + "." + cause;
-          record.fail(OttlaException.of("delivery_timeout", message));
+          record.fail(
+              isAtIdLimit && !record.mayBeAppended
+                  ? OttlaException.of(
+                      429, Map.of("code", "too_many_ids", "detail", message, "retriable", true))
+                  : OttlaException.of("delivery_timeout", message));
         }
       }
     }

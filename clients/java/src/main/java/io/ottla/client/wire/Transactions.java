@@ -43,14 +43,20 @@ public final class Transactions {
   /**
    * Sends a request that has an idempotency key, a sequence or a lease, with retries.
    *
+   * @param waitsAtLimits see {@link Transport#callWithRetries}
    * @return whether an earlier request had committed the transaction
    * @throws OttlaException whose {@code mayBeAppended} covers all attempts
    */
   public static boolean commit(
-      Transport transport, Request request, Duration timeout, Consumer<String> warnings) {
+      Transport transport,
+      Request request,
+      Duration timeout,
+      boolean waitsAtLimits,
+      Consumer<String> warnings) {
     return transport.callWithRetries(
         request,
         timeout,
+        waitsAtLimits,
         warnings,
         response -> Fields.of(response).require("committed").isTrue("repeated"));
   }

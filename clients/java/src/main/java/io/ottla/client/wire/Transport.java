@@ -215,15 +215,19 @@ public final class Transport implements AutoCloseable {
   }
 
   /**
-   * Like {@link #call}, but retries until the deadline. An interrupt ends the call at once. The
-   * deadline starts again after a wait at one of {@link #TRANSIENT_LIMITS}, unless an attempt may
-   * have taken effect.
+   * Like {@link #call}, but retries until the deadline. An interrupt ends the call at once.
    *
    * @param timeout the deadline of the call, without the request's wait for events
+   * @param waitsAtLimits whether the deadline starts again after a wait at one of {@link
+   *     #TRANSIENT_LIMITS}, unless an attempt may have taken effect
    * @throws OttlaException the last failure. Its {@code mayBeAppended} covers all attempts
    */
   public <T> T callWithRetries(
-      Request request, Duration timeout, Consumer<String> warnings, Function<Response, T> parser) {
+      Request request,
+      Duration timeout,
+      boolean waitsAtLimits,
+      Consumer<String> warnings,
+      Function<Response, T> parser) {
     var retries = new Retries(Backoff.DEFAULT, warnings);
     long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
     long attemptNanos = Math.min(NANOSECONDS.convert(request.timeout()), shareNanos(timeout));
@@ -233,7 +237,8 @@ public final class Transport implements AutoCloseable {
         return call(request, Math.min(attemptNanos, deadlineNanos - System.nanoTime()), parser);
       } catch (OttlaException e) {
         mayBeAppended |= mayHaveTakenEffect(e);
-        boolean waitsAtLimit = !mayBeAppended && TRANSIENT_LIMITS.contains(e.code());
+        boolean waitsAtLimit =
+            waitsAtLimits && !mayBeAppended && TRANSIENT_LIMITS.contains(e.code());
         long remainingNanos = waitsAtLimit ? Long.MAX_VALUE : deadlineNanos - System.nanoTime();
         if (!e.retriable() || Thread.currentThread().isInterrupted() || remainingNanos <= 0) {
           throw e.withMayBeAppended(mayBeAppended);

@@ -45,11 +45,13 @@ class OttlaReaderTest {
     server.stub(
         QUERY + "&partition=2&offset=7",
         200,
-        "{\"events\":" + events + ",\"next_offset\":9,\"last_stable_offset\":9,\"end_offset\":9}");
+        "{\"events\":"
+            + events
+            + ",\"next_offset\":9,\"cursor\":\"c9\",\"last_stable_offset\":9,\"end_offset\":9}");
     server.stub(
         QUERY + "&partition=2&from=latest",
         200,
-        "{\"next_offset\":9,\"last_stable_offset\":9,\"end_offset\":9,\"events\":[],\"new\":{}}");
+        "{\"next_offset\":9,\"cursor\":\"c9\",\"last_stable_offset\":9,\"end_offset\":9,\"events\":[],\"new\":{}}");
 
     PartitionPage fromOffset = reader.read(REQUEST, 2, 7);
     PartitionPage fromEnd = reader.read(REQUEST, 2, "latest");
@@ -100,7 +102,7 @@ class OttlaReaderTest {
     server.stub(
         QUERY + "&partition=2&from=1700000000000",
         200,
-        "{\"next_offset\":5,\"last_stable_offset\":5,\"end_offset\":5,\"events\":[]}");
+        "{\"next_offset\":5,\"cursor\":\"c5\",\"last_stable_offset\":5,\"end_offset\":5,\"events\":[]}");
 
     assertThat(reader.read(REQUEST, 2, "1700000000000").nextOffset()).isEqualTo(5);
   }
@@ -134,7 +136,7 @@ class OttlaReaderTest {
     server.stub(
         QUERY + "&partition=2&offset=7",
         200,
-        "{\"events\":[],\"next_offset\":7,\"last_stable_offset\":7,\"end_offset\":7,\"from_leader\":false}");
+        "{\"events\":[],\"next_offset\":7,\"cursor\":\"c7\",\"last_stable_offset\":7,\"end_offset\":7,\"from_leader\":false}");
 
     assertThatThrownBy(() -> reader.read(REQUEST, 1, 7))
         .hasFieldOrPropertyWithValue("code", "bad_response");

@@ -117,7 +117,12 @@ class IdLimitTest {
           return number <= 8 ? refuseAfter(Duration.ofMillis(6)) : store(request);
         });
     producer =
-        new OttlaProducer(config().bufferMemory(150).maxBlock(Duration.ofMillis(10)).build());
+        new OttlaProducer(
+            config()
+                .bufferMemory(150)
+                .maxBlock(Duration.ofMillis(10))
+                .timeoutsAsDefaults()
+                .build());
 
     var sends = List.of(send(0), send(1));
     producer.flush();
@@ -145,12 +150,66 @@ class IdLimitTest {
     assertThat(failureOf(send).mayBeAppended()).isFalse();
   }
 
+  @Test
+  void interruptEndsTheWaitOfClose() {
+    server.stub(POST_EVENTS, (_, _) -> refuseAfter(Duration.ZERO));
+    producer = new OttlaProducer(config().retryBackoff(TIMEOUT).build());
+    var send = send(0);
+
+    Thread closer = Thread.ofPlatform().start(producer::close);
+    closer.interrupt();
+
+    assertThat(failureOf(send).code()).isEqualTo("closed");
+  }
+
+  @Test
+  void recordFailsAtADeliveryTimeoutThatWasSet() {
+    server.stub(POST_EVENTS, (request, number) -> number <= 2 ? refuseAfter(STEP) : store(request));
+    producer = new OttlaProducer(config().deliveryTimeout(TIMEOUT).build());
+
+    OttlaException failure = failureOf(send(0));
+
+    assertThat(failure).isNotNull();
+    assertThat(failure.code()).isEqualTo("too_many_ids");
+    assertThat(failure.mayBeAppended()).isFalse();
+  }
+
+  @Test
+  void fullBufferFailsAtAMaxBlockThatWasSet() {
+    server.stub(POST_EVENTS, (_, _) -> refuseAfter(Duration.ofMillis(6)));
+    producer =
+        new OttlaProducer(config().bufferMemory(150).maxBlock(Duration.ofMillis(10)).build());
+    var first = send(0);
+
+    var second = send(1);
+
+    assertThat(first).isNotCompletedExceptionally();
+    assertThat(second).isCompletedExceptionally();
+    assertThat(failureOf(second).code()).isEqualTo("buffer_full");
+  }
+
+  @Test
+  void transactionFailsAtADeliveryTimeoutThatWasSet() {
+    server.stub(POST_TRANSACTION, (_, _) -> refuseForAMinute("too_many_ids"));
+    producer = new OttlaProducer(config().deliveryTimeout(Duration.ofSeconds(59)).build());
+    var transaction = new CompletableFuture<OttlaException>();
+
+    Thread caller = Thread.ofPlatform().start(() -> transaction.complete(failureOfTransaction()));
+    await().until(() -> transaction.isDone() || isInBackoff(caller));
+    caller.interrupt();
+
+    assertThat(transaction.join().code()).isEqualTo("too_many_ids");
+    assertThat(transaction.join().mayBeAppended()).isFalse();
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"too_many_ids", "too_many_producers"})
   void refusedTransactionWaitsBeyondItsDeadline(String code) {
     // The wait exceeds the timeout, so the test ends it instead of waiting for another attempt.
     server.stub(POST_TRANSACTION, (_, _) -> refuseForAMinute(code));
-    producer = new OttlaProducer(config().deliveryTimeout(Duration.ofSeconds(59)).build());
+    producer =
+        new OttlaProducer(
+            config().deliveryTimeout(Duration.ofSeconds(59)).timeoutsAsDefaults().build());
     var transaction = new CompletableFuture<OttlaException>();
     Thread caller = Thread.ofPlatform().start(() -> transaction.complete(failureOfTransaction()));
 
@@ -167,7 +226,9 @@ class IdLimitTest {
     server.stub(
         POST_TRANSACTION,
         (_, number) -> number == 1 ? Reply.disconnect() : refuseForAMinute("too_many_ids"));
-    producer = new OttlaProducer(config().deliveryTimeout(Duration.ofSeconds(59)).build());
+    producer =
+        new OttlaProducer(
+            config().deliveryTimeout(Duration.ofSeconds(59)).timeoutsAsDefaults().build());
 
     OttlaException failure = failureOfTransaction();
 
@@ -189,6 +250,7 @@ class IdLimitTest {
     return ProducerConfig.builder(server.url().toString())
         .retryBackoff(Duration.ofMillis(1))
         .deliveryTimeout(TIMEOUT)
+        .timeoutsAsDefaults()
         .deliveryClock(clockNanos::get)
         .onWarning((_, _) -> {});
   }

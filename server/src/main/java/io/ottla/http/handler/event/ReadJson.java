@@ -15,6 +15,7 @@ import io.ottla.service.fetch.reader.ScanSummary;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** Encodes fetch and poll results as JSON documents. */
@@ -36,6 +37,7 @@ final class ReadJson {
     out.raw(",\"end_offset\":").number(result.offsets().logEndOffset());
     out.raw(",\"last_stable_offset\":").number(result.offsets().lastStableOffset());
     out.raw(",\"topic_id\":").string(result.topic().id().toString());
+    out.raw(",\"cursor\":").string(new String(result.cursor().encode(), StandardCharsets.US_ASCII));
     writeScan(out, result.scan());
     return out.raw(result.fromLeader() ? "}" : ",\"from_leader\":false}");
   }

@@ -6,7 +6,6 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.service.consumer.poll.PollResult.PartitionRecords;
 import io.ottla.service.consumer.poll.PollResult.Skipped;
 import io.ottla.service.fetch.FetchResult;
-import io.ottla.service.fetch.PartitionCursor;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import java.util.List;
 
@@ -25,10 +24,7 @@ final class ReadLines {
     JsonBuffer out = new JsonBuffer(RESPONSE_OVERHEAD_BYTES + cachedSizeBytes(records, asText));
     writeEvents(out, records, asText);
     if (includeCursors) {
-      writeCursor(
-          out,
-          new PartitionCursor(result.topic().id(), result.partition(), result.nextOffset())
-              .encode());
+      writeCursor(out, result.cursor().encode());
     }
     return out;
   }

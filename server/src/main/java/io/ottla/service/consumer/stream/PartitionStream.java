@@ -1,6 +1,5 @@
 package io.ottla.service.consumer.stream;
 
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.consumer.poll.EventIds;
@@ -15,7 +14,6 @@ import io.ottla.service.fetch.PartitionTailer;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.UUID;
 
 /**
  * A stream of one partition's events, without a consumer. If its position no longer exists, it
@@ -36,7 +34,7 @@ final class PartitionStream implements EventStream {
 
   private Chunk emptyChunk = new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
 
-  /** A position beyond the end, or in a deleted topic, that is yet to be reported as skipped. */
+  /** A position in a deleted topic that is yet to be reported as skipped. */
   private OptionalLong lostOffset = OptionalLong.empty();
 
   private volatile boolean cancelled;
@@ -52,15 +50,15 @@ final class PartitionStream implements EventStream {
   }
 
   /** Uses a {@link PartitionCursor} as the id of each position. */
-  private record CursorIds(UUID topicId, int partition, long startOffset) implements EventIds {
+  private record CursorIds(PartitionCursor first) implements EventIds {
     @Override
     public byte[] start() {
-      return after(0, startOffset);
+      return first.encode();
     }
 
     @Override
     public byte[] after(int index, long nextOffset) {
-      return new PartitionCursor(topicId, partition, nextOffset).encode();
+      return first.at(nextOffset).encode();
     }
   }
 
@@ -94,13 +92,12 @@ final class PartitionStream implements EventStream {
         }
         return toChunk(tailer.next(remaining));
       } catch (ServiceException e) {
-        if (isResumed && e.code() == ErrorCode.OFFSET_BEYOND_END) {
-          lostOffset = tailer.restart();
-          continue;
-        }
         for (ErrorDetail detail : e.error().attributes()) {
           if (detail instanceof ErrorDetail.StartOffset(long startOffset)) {
             return skipTo(startOffset);
+          }
+          if (isResumed && detail instanceof ErrorDetail.EndOffset(long endOffset)) {
+            return skipTo(endOffset);
           }
         }
         if (!e.code().retriable()) {
@@ -114,21 +111,17 @@ final class PartitionStream implements EventStream {
     }
   }
 
-  private EventIds idsFrom(long offset) {
-    return new CursorIds(tailer.topicId(), partition.partition(), offset);
-  }
-
   private Chunk skipTo(long offset) {
     long previousOffset = tailer.seek(offset);
     var skipped = new PollResult.Skipped(partition, lostOffset.orElse(previousOffset), offset);
     lostOffset = OptionalLong.empty();
-    emptyChunk = new Chunk(List.of(), new FixedIds(idsFrom(offset).start()), List.of());
+    emptyChunk = new Chunk(List.of(), new FixedIds(tailer.cursorAt(offset).encode()), List.of());
     return new Chunk(List.of(), emptyChunk.ids(), List.of(skipped));
   }
 
   private Chunk toChunk(FetchResult result) {
     long startOffset = result.runs().isEmpty() ? result.nextOffset() : result.startOffset();
-    EventIds ids = idsFrom(startOffset);
+    EventIds ids = new CursorIds(result.cursor().at(startOffset));
     emptyChunk = new Chunk(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
     if (result.runs().isEmpty()) {
       return emptyChunk;

@@ -1943,6 +1943,7 @@ paths:
                     end_offset: 1
                     last_stable_offset: 1
                     topic_id: cf092abb-8db2-408b-b857-3137efb4e2f2
+                    cursor: As8JKruNskCLuFcxN--04vIAAAACAAAAAAAAAAEAAAAB
                 consumer:
                   summary: A consumer
                   value:
@@ -7469,13 +7470,13 @@ components:
 
     Events:
       description: |
-        A read of one partition has the fields from `topic` to `from_leader`, and a consumer's poll those from `consumer_id` to `skipped`.
-        A read with `partition=all` or a key has `topic`, `cursor` and `skipped`.
+        A read of one partition has the fields from `topic` to `from_leader` and `cursor`, and a consumer's poll those from `consumer_id` to
+        `skipped`. A read with `partition=all` or a key has `topic`, `cursor` and `skipped`.
       type: object
       required: [cluster, events]
       dependentRequired:
         topic_id: [partition]
-        partition: [topic, next_offset, end_offset, last_stable_offset, topic_id]
+        partition: [topic, next_offset, end_offset, last_stable_offset, topic_id, cursor]
         group: [consumer_id]
         consumer_id: [group, generation, assignment, revoking, cursor]
       properties:

@@ -86,8 +86,8 @@ class EventsQueryTest {
 
   @Test
   void acceptsLastEventIdAsQueryParameter() throws Exception {
-    var inQuery = new PartitionCursor(new UUID(1, 2), 0, 7);
-    var inHeader = new PartitionCursor(new UUID(1, 2), 0, 9);
+    var inQuery = new PartitionCursor(new UUID(1, 2), 0, 7, 1);
+    var inHeader = new PartitionCursor(new UUID(1, 2), 0, 9, 1);
     String queryId = new String(inQuery.encode(), StandardCharsets.US_ASCII);
     String headerId = new String(inHeader.encode(), StandardCharsets.US_ASCII);
 
