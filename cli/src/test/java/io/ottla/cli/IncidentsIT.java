@@ -81,7 +81,7 @@ class IncidentsIT {
     try (FakeServer endpoint = FakeServer.start()) {
       Incidents.leaveRetries(api, endpoint);
 
-      List<String> ofWebhook = commandsFor("error: Webhook \"partner\" is failing: ");
+      List<String> ofWebhook = commandsFor("info: Webhook \"partner\" has 12 retrying jobs");
       List<String> ofQueue = commandsFor("info: Queue \"shipping\" has 12 retrying jobs");
       assertThat(run(ofWebhook.getFirst())).containsPattern(Incidents.RETRIES + " .*500");
       assertThat(run(ofQueue.getFirst())).containsPattern(Incidents.RETRIES + " +warehouse");

@@ -76,10 +76,10 @@ class IncidentsIT {
     try (FakeServer endpoint = FakeServer.start()) {
       Incidents.leaveRetries(console.api(), endpoint);
       console.open("");
-      assertThat(console.problem("Webhook \"partner\" is failing: ")).isVisible();
+      assertThat(console.problem("Webhook \"partner\" has 12 retrying jobs")).isVisible();
       inspect("retries-overview");
 
-      console.problem("Webhook \"partner\" is failing: ").click();
+      console.problem("Webhook \"partner\" has 12 retrying jobs").click();
       assertThat(console.rows("Retrying jobs")).hasCount(Incidents.RETRIES);
       inspect("retries-webhook");
       runAllRetries();

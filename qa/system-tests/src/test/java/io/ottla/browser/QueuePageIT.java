@@ -229,27 +229,23 @@ class QueuePageIT {
   }
 
   @Test
-  void failingQueueIsFoundFromTheOverviewAndItsBlockedKeyIsCleared() throws Exception {
+  void retryingQueueIsFoundFromTheOverviewAndItsBlockedKeyIsCleared() throws Exception {
     console.createTopic("syncs");
     console.post(
         "/queue",
         "{'name':'sync','topics':['syncs'],'order':'key','retry_backoff_ms':3600000}",
         201);
     console.post("/events?topic=syncs", "[{'key':'acme','value':1},{'key':'acme','value':2}]", 201);
-    for (int delayMs : new int[] {0, 0, 3_600_000}) {
-      String lease =
-          console.post("/queue/sync/take", "{'wait_ms':20000}", 200).required("lease").asString();
-      String release =
-          "{'release':'%s','reason':'revoked','delay_ms':%d}".formatted(lease, delayMs);
-      console.post("/queue/sync/ack", release, 200);
-    }
+    String lease =
+        console.post("/queue/sync/take", "{'wait_ms':20000}", 200).required("lease").asString();
+    console.post("/queue/sync/ack", "{'release':'%s','reason':'revoked'}".formatted(lease), 200);
     console.open("topics?find=syncs");
     assertThat(console.rows("Topics").locator("[data-label=lag]")).hasText("2");
     console.open("topic/c1/syncs/readers");
-    assertThat(console.rows("Queues")).containsText("Failing");
+    assertThat(console.rows("Queues")).containsText("Retrying");
     console.open("");
 
-    console.problem("Queue \"sync\" is failing: ").click();
+    console.problem("Queue \"sync\" has 1 retrying job").click();
     console.link("Blocked 1").click();
     console.click("syncs 0 / 0");
     assertThat(console.field("History")).containsText("revoked");

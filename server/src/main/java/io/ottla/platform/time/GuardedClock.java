@@ -239,7 +239,7 @@ public final class GuardedClock implements InstantSource {
   }
 
   /** Returns the monotonic time elapsed since this clock was started. */
-  private long uptimeMs() {
+  public long uptimeMs() {
     return TimeUnit.NANOSECONDS.toMillis(time.nanoTime() - startNanos);
   }
 

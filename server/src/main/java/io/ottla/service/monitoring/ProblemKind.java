@@ -102,7 +102,7 @@ public enum ProblemKind {
   /** Since: the last accepted event. */
   FAILING(
       Severity.ERROR,
-      "Events are being retried, and none has succeeded in the last five minutes. Fix the cause of"
+      "Deliveries keep failing, and none has succeeded in the last two minutes. Fix the cause of"
           + " their errors, and then run them."),
   /** Since: the first report of the failure. */
   GROUP_BLOCKED(

@@ -3,9 +3,13 @@ package io.ottla.service.queue;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSource;
+import io.ottla.state.queue.QueueActivity;
 import io.ottla.state.queue.QueueActivity.LastSeen;
+import io.ottla.state.queue.QueueActivity.Throughput;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Summarizes the condition of a queue. The first constant that applies is reported. */
 public enum QueueHealth {
@@ -25,7 +29,8 @@ public enum QueueHealth {
   /** The bucket has failed to supply offloaded jobs in the last minute. */
   UNREADABLE,
   /**
-   * Three jobs are retrying or one has failed three times, and none was accepted for five minutes.
+   * Jobs are retrying, none was accepted for two minutes, and since then deliveries have failed in
+   * three different minutes of the last hour.
    */
   FAILING,
   /**
@@ -41,10 +46,8 @@ public enum QueueHealth {
   private static final long LOSS_PERIOD_MS = 3_600_000;
   private static final long WORKER_PERIOD_MS = 60_000;
   private static final long UNREADABLE_PERIOD_MS = 60_000;
-  private static final long ACCEPT_PERIOD_MS = 300_000;
-
-  /** Fewer failed deliveries are ordinary, even if a quiet queue has accepted nothing since. */
-  private static final int MIN_FAILURES = 3;
+  private static final long ACCEPT_PERIOD_MS = 120_000;
+  private static final int MIN_FAILING_MINUTES = 3;
 
   /**
    * Evaluates a queue at the current time. Asks the leaders for what the counts do not show, and
@@ -75,9 +78,7 @@ public enum QueueHealth {
     if (served.cluster().safeMode().isOnAnyNode()) {
       return SUSPENDED;
     }
-    boolean needsWorker =
-        queue.webhook().isEmpty() && counts.available() > 0 && counts.inFlight() == 0;
-    if (needsWorker && nowMs - seen.workerMs() > WORKER_PERIOD_MS) {
+    if (needsWorker(served, counts) && nowMs - seen.workerMs() > WORKER_PERIOD_MS) {
       return NO_WORKERS;
     }
     if (counts.stalledPartitions() > 0) {
@@ -86,7 +87,7 @@ public enum QueueHealth {
     if (counts.unfinished() > 0 && nowMs - seen.unreadableMs() < UNREADABLE_PERIOD_MS) {
       return UNREADABLE;
     }
-    if (nowMs - seen.acceptMs() > ACCEPT_PERIOD_MS && keepsFailing(served, counts, seen)) {
+    if (counts.retrying() > 0 && keepsFailing(served, seen.acceptMs(), nowMs)) {
       return FAILING;
     }
     if (counts.ready() > 0 && isBlocked(served)) {
@@ -101,14 +102,24 @@ public enum QueueHealth {
     return counts.unstable() > 0 ? OPEN_TRANSACTION : OK;
   }
 
-  private static boolean keepsFailing(ServedQueue served, QueueCounts counts, LastSeen seen) {
-    if (counts.retrying() == 0) {
+  private static boolean needsWorker(ServedQueue served, QueueCounts counts) {
+    boolean hadWorkers = counts.accepted() + counts.failed() > 0;
+    boolean mayReconnect = hadWorkers && served.cluster().clock().uptimeMs() < WORKER_PERIOD_MS;
+    return served.queue().webhook().isEmpty()
+        && counts.available() > 0
+        && counts.inFlight() == 0
+        && !mayReconnect;
+  }
+
+  /** Counts only observed failures, so an unknown time of the last accept does no harm. */
+  private static boolean keepsFailing(ServedQueue served, long acceptMs, long nowMs) {
+    if (nowMs - acceptMs <= ACCEPT_PERIOD_MS) {
       return false;
     }
-    return counts.retrying() >= MIN_FAILURES
-        || served.failures().stream()
-            .flatMap(each -> each.recent().stream())
-            .anyMatch(each -> each.delivery() >= MIN_FAILURES && each.timeMs() > seen.acceptMs());
+    long minutes = nowMs / QueueActivity.INTERVAL_MS - acceptMs / QueueActivity.INTERVAL_MS + 1;
+    Stream<Throughput> sinceAccept =
+        served.throughput(nowMs).reversed().stream().limit(minutes).flatMap(Optional::stream);
+    return sinceAccept.filter(minute -> minute.failed() > 0).count() >= MIN_FAILING_MINUTES;
   }
 
   private static boolean isBlocked(ServedQueue served) {

@@ -299,7 +299,7 @@ class JobsTest {
       publish(id, "");
       post("ack", "'release':" + take(id) + IN_AN_HOUR).ok(200);
     }
-    assertThat(status()).isEqualTo("failing");
+    assertThat(status()).isEqualTo("retrying");
     publish("b", "");
     post("ack", "'accept':" + take("b")).ok(200);
     assertThat(status()).isEqualTo("retrying");

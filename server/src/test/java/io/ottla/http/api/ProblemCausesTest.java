@@ -126,10 +126,34 @@ class ProblemCausesTest {
 
     advance(Duration.ofSeconds(70));
 
-    assertThat(get("/queue/$").get("status").asString()).isEqualTo("no_workers");
+    assertThat(status()).isEqualTo("no_workers");
     assertThat(summaries()).contains("Queue \"$\" has no workers: 1 unfinished job.");
     awaitProblem("no_workers", api, name);
     assertThat(availableJobs()).isOne();
+  }
+
+  @Test
+  void workersHaveAMinuteToReconnectAfterARestart(@TempDir Path directory) throws IOException {
+    var nowMs = new AtomicLong(NOW_MS.get());
+    var clock = new TestTime(nowMs::get);
+    try (var first = EmbeddedDeployment.open(directory, clock)) {
+      Api before = first.api();
+      before.post("/cluster", "{\"name\":\"c2\",\"num_brokers\":1}").ok(201);
+      before.post("/topic", "{\"name\":\"t\",\"partitions\":1}").ok(201);
+      before.post("/queue", "{\"name\":\"q\",\"topics\":[\"t\"]}").ok(201);
+      before.post("/events", "{\"topic\":\"t\",\"value\":1}").ok(201);
+      JsonNode lease = before.post("/queue/q/take", "{\"wait_ms\":50000}").ok(200).get("lease");
+      before.post("/queue/q/ack", "{\"release\":" + lease + "}").ok(200);
+    }
+    nowMs.addAndGet(120_000);
+
+    try (var second = EmbeddedDeployment.open(directory, clock)) {
+      assertThat(second.api().get("/queue/q").ok(200).get("status").asString())
+          .isEqualTo("retrying");
+      nowMs.addAndGet(61_000);
+      assertThat(second.api().get("/queue/q").ok(200).get("status").asString())
+          .isEqualTo("no_workers");
+    }
   }
 
   @Test
@@ -162,16 +186,42 @@ class ProblemCausesTest {
   }
 
   @Test
-  void queueIsFailingOnceAJobHasFailedThreeTimes() {
+  void burstOfFailuresIsOnlyRetrying() {
+    createQueue("");
+    for (int i = 0; i < 3; i++) {
+      publish("");
+      ack("release", ",'delay_ms':0");
+      ack("release", ",'delay_ms':0");
+      ack("release", IN_AN_HOUR);
+    }
+    assertThat(status()).isEqualTo("retrying");
+
+    advance(Duration.ofMinutes(10));
+
+    assertThat(status()).isEqualTo("retrying");
+  }
+
+  @Test
+  void queueThatFailsEveryJobIsFailingAfterTwoMinutesUntilItAcceptsOne() {
     createQueue("");
     publish("");
-    ack("release", ",'delay_ms':0");
-    ack("release", ",'delay_ms':0");
+    ack("accept", "");
+    for (int i = 0; i < 3; i++) {
+      assertThat(status()).isNotEqualTo("failing");
+      advance(Duration.ofSeconds(i == 0 ? 0 : 61));
+      publish("");
+      ack("release", IN_AN_HOUR + ",'reason':'status 503'");
+    }
 
-    ack("release", IN_AN_HOUR + ",'reason':'status 503'");
-
+    assertThat(summaries())
+        .contains("Queue \"$\" is failing: 3 retrying jobs with \"status 503\".");
     awaitProblem("failing", api, name);
-    assertThat(summaries()).contains("Queue \"$\" is failing: 1 retrying job with \"status 503\".");
+
+    publish("");
+    ack("accept", "");
+    assertThat(status()).isEqualTo("retrying");
+    advance(Duration.ofMinutes(10));
+    assertThat(status()).isEqualTo("retrying");
   }
 
   @Test
@@ -288,6 +338,10 @@ class ProblemCausesTest {
 
   private void ack(String type, String fields) {
     post("/queue/$/ack", "{'%s':'%s'%s}".formatted(type, take(), fields));
+  }
+
+  private String status() {
+    return get("/queue/$").get("status").asString();
   }
 
   private double availableJobs() {
