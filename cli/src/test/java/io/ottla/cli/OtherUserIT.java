@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -54,6 +55,34 @@ class OtherUserIT {
     assertThat(result.err()).contains("sudo -u nobody ottla " + String.join(" ", split(command)));
     assertThat(result.exitCode()).isEqualTo(1);
     assertThat(files()).allMatch(OtherUserIT::belongsToService);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "token create other --role admin --token-file HOME/new/tokens",
+    "certs --create-ca --dir HOME/new"
+  })
+  void refusalSaysHowRootMayUseANewDirectory(String command) throws IOException {
+    assertThat(cli.run(split(command)).err()).contains("mkdir -p " + home.resolve("new") + "\n");
+
+    Files.createDirectory(home.resolve("new"));
+
+    assertThat(cli.run(split(command)).exitCode()).isZero();
+  }
+
+  @Test
+  void tokenFilesOfRootStayReadableByTheGroupOfTheService() throws Exception {
+    Path file = Files.copy(home.resolve("tokens"), directory.resolve("tokens"));
+    Path accepted = Files.move(home.resolve("tokens"), directory.resolve("tokens.accepted"));
+    Files.setAttribute(file, "unix:gid", 65534);
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
+    Map<String, Object> access = Files.readAttributes(file, "unix:uid,gid,mode");
+
+    assertThat(cli.run(split("token revoke me --token-file " + file)).exitCode()).isZero();
+
+    assertThat(List.of(file, accepted))
+        .allSatisfy(
+            each -> assertThat(Files.readAttributes(each, "unix:uid,gid,mode")).isEqualTo(access));
   }
 
   @Test

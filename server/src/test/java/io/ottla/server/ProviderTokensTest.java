@@ -142,6 +142,26 @@ class ProviderTokensTest {
   }
 
   @Test
+  void auditLogNamesAPersonWithoutPermissionsInBothProtocols() throws Exception {
+    publish(key, "keys.json");
+    start();
+    String eve = sign(claims().subject("eve").claim("groups", "other"), key);
+    String bob = sign(claims().subject("bob").claim("groups", "other"), key);
+
+    for (int i = 0; i < 30; i++) {
+      api.get("/topic").expect(401);
+    }
+    get(eve, "/topic").expect(403);
+    try (Admin admin = adminWith(bob)) {
+      assertThatThrownBy(() -> admin.listTopics().names().get())
+          .hasCauseInstanceOf(SaslAuthenticationException.class);
+    }
+
+    assertThat(get(adminToken, "/audit?outcome=denied").expect(200).findValuesAsString("caller"))
+        .contains("eve", "bob");
+  }
+
+  @Test
   void accessLogLimitsOnlyStrangers() throws Exception {
     publish(key, "keys.json");
     start();

@@ -388,7 +388,7 @@ final class KafkaConnection implements EvictableClient {
                   new Response.Close(
                       "principal is not authorized for " + api.key().name, permission.error()));
     }
-    Response saslResponse = authenticator.handleSasl(body);
+    Response saslResponse = request.audit.call(() -> authenticator.handleSasl(body));
     if (saslResponse != null) {
       return saslResponse;
     }

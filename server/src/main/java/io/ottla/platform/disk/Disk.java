@@ -120,6 +120,12 @@ public interface Disk {
     }
   }
 
+  /**
+   * Gives a file the group and mode of another. Does nothing if that is missing, or if this process
+   * may not assign its group, because the mode would then apply to other users.
+   */
+  default void copyGroupAndMode(Path from, Path to) throws IOException {}
+
   /** Returns the size of a file. */
   long sizeBytes(Path path) throws IOException;
 
@@ -133,14 +139,20 @@ public interface Disk {
 
   /**
    * Replaces a file atomically and durably. Writes and fsyncs a temporary file, renames it over the
-   * target, and fsyncs the directory.
+   * target, and fsyncs the directory. The file keeps its group and mode.
    *
    * @param parts the content, in order; the buffers are consumed
    */
   default void writeDurably(Path path, List<ByteBuffer> parts) throws IOException {
+    writeDurably(path, parts, path);
+  }
+
+  /** Like {@link #writeDurably(Path, List)}, but with the group and mode of {@code template}. */
+  default void writeDurably(Path path, List<ByteBuffer> parts, Path template) throws IOException {
     Path tempFile = path.resolveSibling(path.getFileName() + ".tmp");
     delete(tempFile);
     try (DiskFile file = open(tempFile, OpenMode.CREATE)) {
+      copyGroupAndMode(template, tempFile);
       long positionBytes = 0;
       for (ByteBuffer part : parts) {
         int lengthBytes = part.remaining();

@@ -41,8 +41,10 @@ public final class OwnerCheck {
 
   /** Like {@link #check(Path)}, for a file that is replaced, and its directory. */
   public void checkWithDirectory(Path file) throws IOException {
+    if (currentUser().equals(ROOT)) {
+      check(file.toAbsolutePath().resolveSibling(".").normalize());
+    }
     check(file);
-    check(file.toAbsolutePath().resolveSibling(".").normalize());
   }
 
   /**
@@ -73,6 +75,11 @@ public final class OwnerCheck {
       message +=
           "\nIf the server runs as the present user, change the owner: sudo chown -R %s %s"
               .formatted(user, quote(tree.toString()));
+    } else if (user.equals(ROOT) && !path.startsWith(tree)) {
+      // That user's server may not have started yet, and could not use a directory of root.
+      message +=
+          "\nIf only root will use the new directory, create it first: mkdir -p "
+              + quote(tree.toString());
     }
     throw new IOException(message);
   }

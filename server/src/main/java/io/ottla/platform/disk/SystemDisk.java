@@ -18,6 +18,8 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -71,6 +73,19 @@ public final class SystemDisk implements Disk {
       return true;
     } catch (UnsupportedOperationException | FileSystemException e) {
       return false; // The caller falls back to a copy, which may fail the same way.
+    }
+  }
+
+  @Override
+  public void copyGroupAndMode(Path from, Path to) throws IOException {
+    try {
+      PosixFileAttributes attributes = Files.readAttributes(from, PosixFileAttributes.class);
+      var view =
+          Files.getFileAttributeView(to, PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);
+      view.setGroup(attributes.group());
+      view.setPermissions(attributes.permissions());
+    } catch (UnsupportedOperationException | FileSystemException e) {
+      // The file stays private.
     }
   }
 

@@ -12,6 +12,7 @@ import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
 import io.ottla.security.audit.AuditedRequest.Origin;
 import io.ottla.security.authentication.Principal;
+import io.ottla.security.authorization.Permissions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -46,10 +47,11 @@ public final class AuditLog {
   /** For how long an unchanged webhook that is read again, as the console does, is not logged. */
   static final Duration REPEATED_READ_WINDOW = Duration.ofMinutes(5);
 
-  /** The entries per minute for the requests of one address that have no principal. */
-  private static final int MAX_UNAUTHENTICATED_PER_MINUTE = 10;
+  /** The entries per minute for the requests of one address or owner without permissions. */
+  private static final int MAX_UNAUTHORIZED_PER_MINUTE = 10;
 
-  private final LogThrottle throttle = new LogThrottle(MAX_UNAUTHENTICATED_PER_MINUTE);
+  private final LogThrottle addressThrottle = new LogThrottle(MAX_UNAUTHORIZED_PER_MINUTE);
+  private final LogThrottle ownerThrottle = new LogThrottle(MAX_UNAUTHORIZED_PER_MINUTE);
   private final InstantSource clock;
   private final Instant since;
 
@@ -111,8 +113,12 @@ public final class AuditLog {
   /** Writes an entry, and blocks until its line is logged. */
   void write(AuditOutcome outcome, Details details, Origin origin) {
     Map<String, String> fields = new LinkedHashMap<>();
-    if (origin.principal().isEmpty() && details.type() == OperationType.REQUEST) {
-      if (!throttle.tryAcquire(origin.remote())) {
+    Optional<Permissions> permissions = origin.principal().map(Principal::permissions);
+    if (permissions.map(Permissions::isEmpty).orElse(true)
+        && details.type() == OperationType.REQUEST) {
+      LogThrottle throttle = permissions.isPresent() ? ownerThrottle : addressThrottle;
+      if (!throttle.tryAcquire(
+          permissions.map(each -> each.owner().id()).orElse(origin.remote()))) {
         return;
       }
       long omitted = throttle.takeOmitted();

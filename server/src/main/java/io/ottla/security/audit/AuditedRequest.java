@@ -31,6 +31,7 @@ public final class AuditedRequest {
   private final AtomicInteger denials = new AtomicInteger();
   private volatile boolean hasLoggedFailure;
   private volatile boolean hasLoggedDenial;
+  private volatile Optional<Principal> rejected = Optional.empty();
 
   /**
    * Who sent a request, and how. {@link AuditEntry} describes the components. Immutable.
@@ -86,11 +87,21 @@ public final class AuditedRequest {
     return CURRENT.isBound() ? Optional.of(CURRENT.get()) : Optional.empty();
   }
 
+  /** Names the caller of the current request, if any, whose valid credentials are rejected. */
+  public static void attributeDenialTo(Principal principal) {
+    current().ifPresent(request -> request.rejected = Optional.of(principal));
+  }
+
   /** Logs that the request failed authentication or authorization. */
   public void deny(String error) {
     endRunning(AuditOutcome.DENIED, error);
     if (!hasLoggedDenial) {
-      log.write(AuditOutcome.DENIED, AuditLog.Details.ofRequest(error), origin.get());
+      Origin from = origin.get();
+      Optional<Principal> caller = rejected.or(from::principal);
+      log.write(
+          AuditOutcome.DENIED,
+          AuditLog.Details.ofRequest(error),
+          new Origin(caller, from.remote(), from.protocol(), from.method(), from.path()));
     }
   }
 

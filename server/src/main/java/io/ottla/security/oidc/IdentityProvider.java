@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import com.nimbusds.jwt.JWTClaimsSet;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.security.audit.AuditedRequest;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Owner;
@@ -47,22 +48,25 @@ record IdentityProvider(ProviderConfig config, ProviderKeys keys, String ownerKi
             .orElseThrow();
     Object granting = findClaim(json, config.claim());
     Permissions permissions = Permissions.ofNames(claimValues(granting), config.permissions());
+    Owner owner = Owner.of(ownerKind, claims.getSubject());
+    Principal principal =
+        new Principal(
+            name,
+            permissions.assignedTo(owner).withClaims(json),
+            permissions.hasOnlyReadGrants()
+                ? config.limits().withAtMostConcurrent(MAX_END_USER_REQUESTS)
+                : config.limits(),
+            owner + "@" + claims.getExpirationTime().toInstant().getEpochSecond(),
+            Authentication.PROVIDER);
     if (permissions.isEmpty()) {
+      AuditedRequest.attributeDenialTo(principal);
       throw new ServiceException(
           ErrorCode.FORBIDDEN,
           ("%s has no permissions. The token's claim \"%s\" (oidc.claim) is %s, but must have a"
                   + " value that is in oidc.permissions.")
               .formatted(quote(name), config.claim(), quote(granting)));
     }
-    Owner owner = Owner.of(ownerKind, claims.getSubject());
-    return new Principal(
-        name,
-        permissions.assignedTo(owner).withClaims(json),
-        permissions.hasOnlyReadGrants()
-            ? config.limits().withAtMostConcurrent(MAX_END_USER_REQUESTS)
-            : config.limits(),
-        owner + "@" + claims.getExpirationTime().toInstant().getEpochSecond(),
-        Authentication.PROVIDER);
+    return principal;
   }
 
   private void validate(JWTClaimsSet claims, Instant now) {

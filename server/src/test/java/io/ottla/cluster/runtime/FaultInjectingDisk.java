@@ -113,9 +113,9 @@ public class FaultInjectingDisk implements Disk {
   }
 
   @Override
-  public void writeDurably(Path path, List<ByteBuffer> parts) throws IOException {
+  public void writeDurably(Path path, List<ByteBuffer> parts, Path template) throws IOException {
     fault.before(Operation.WRITE, path);
-    delegate.writeDurably(path, parts);
+    delegate.writeDurably(path, parts, template);
   }
 
   private final class FaultInjectingFile extends ForwardingDiskFile {

@@ -120,6 +120,17 @@ class SystemDiskTest {
   }
 
   @Test
+  @EnabledOnOs(OS.LINUX)
+  void replacedFileKeepsItsMode() throws IOException {
+    Path path = Files.createFile(tempDir.resolve("f"));
+    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rw-r-----"));
+
+    disk.writeDurably(path, new byte[] {1});
+
+    assertThat(permissions(path)).isEqualTo("rw-r-----");
+  }
+
+  @Test
   void durableWriteReplacesExistingFile() throws IOException {
     Path path = tempDir.resolve("f");
 

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.ottla.platform.result.PageRequest;
 import io.ottla.security.audit.AuditEntry.AuditOutcome;
+import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
+import io.ottla.security.authentication.RateLimits;
+import io.ottla.security.authorization.Permissions;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -47,6 +50,18 @@ class AuditLogTest {
     readWebhook("a");
 
     assertThat(paths(ALL_KINDS, 10).reversed()).containsExactly("/a", "/b", "/change", "/a", "/a");
+  }
+
+  @Test
+  void principalWithoutPermissionsCannotFloodTheLog() {
+    for (int i = 0; i < 100; i++) {
+      var eve =
+          new Principal("eve", Permissions.NONE, RateLimits.NONE, "c" + i, Authentication.PROVIDER);
+      var origin = new AuditedRequest.Origin(Optional.of(eve), "::" + i, "http", "GET", "/");
+      new AuditedRequest(log, () -> origin).deny("forbidden");
+    }
+
+    assertThat(paths(ALL_KINDS, 100)).hasSizeBetween(10, 20);
   }
 
   @Test
