@@ -4,6 +4,7 @@ import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.ErasureBound;
 import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.log.SegmentErasure;
+import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.KeyDigests;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;

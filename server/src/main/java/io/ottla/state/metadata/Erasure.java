@@ -133,7 +133,7 @@ public record Erasure(
         command.rollbacks());
   }
 
-  /** Returns what this erasure counts as in {@link StateKind#ERASURES}. */
+  /** Returns what this erasure counts as in {@code StateKind.ERASURES}. */
   long heapBytes() {
     return HEAP_BYTES
         + topic.length()
