@@ -16,6 +16,7 @@ import io.ottla.kafka.server.KafkaServer;
 import io.ottla.platform.disk.Descriptors;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.memory.ProcessMemory;
 import io.ottla.security.tls.HostNames;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.platform.memory.ProcessMemory;
 import io.ottla.server.config.Settings;
 import io.ottla.server.config.TestConfigurations;
 import io.ottla.testkit.HangTimeout;

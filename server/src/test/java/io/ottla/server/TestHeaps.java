@@ -1,5 +1,7 @@
 package io.ottla.server;
 
+import io.ottla.platform.memory.ProcessMemory;
+
 /** Gives tests of other packages the heap that a {@code memory} setting results in. */
 public final class TestHeaps {
   private TestHeaps() {}

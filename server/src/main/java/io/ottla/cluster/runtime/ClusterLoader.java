@@ -6,6 +6,7 @@ import io.ottla.cluster.directory.identity.ClusterFiles;
 import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.UnsupportedFormatException;
+import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.runtime.ClusterProvisioner.ClusterStorage;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -53,8 +54,8 @@ final class ClusterLoader {
    * Opens the clusters on disk, and removes partially created or deleted ones. A damaged cluster is
    * reported as offline and does not affect the others.
    *
-   * @throws IOException if a cluster has an unsupported format, or a broker's data directory is not
-   *     configured
+   * @throws IOException if a cluster has an unsupported format, a broker's data directory is not
+   *     configured, or the process lacks the memory for its brokers
    */
   ExistingClusters openExisting() throws IOException {
     Map<ClusterFile, ClusterStorage> opened = new LinkedHashMap<>();
@@ -89,6 +90,15 @@ final class ClusterLoader {
                 offline.logDirectory(),
                 offline.state(),
                 offline.reason()));
+    int dataGroups = 0;
+    for (var entry : opened.entrySet()) {
+      int localBrokers = entry.getValue().brokerDirectories().initialLocalBrokerCount();
+      dataGroups +=
+          Math.min(
+              entry.getKey().identity().dataGroupCount(),
+              ClusterLayout.CELL_BROKERS * localBrokers);
+    }
+    provisioner.stateBudget().checkExistingClusters(dataGroups);
     List<Cluster> clusters = new ArrayList<>();
     opened.forEach(
         (file, clusterStorage) -> clusters.add(provisioner.build(file.identity(), clusterStorage)));

@@ -169,6 +169,11 @@ public record MemoryBudget(
     return (int) Math.min(bytes, Integer.MAX_VALUE);
   }
 
+  /** Returns a heap size whose {@link #maxBrokers} is at least the given number. */
+  static long heapBytesForBrokers(int brokers) {
+    return Math.ceilDiv((long) brokers * MAX_BROKER_BYTES, 3) * 10;
+  }
+
   private static int maxItems(long quotaBytes, int itemBytes) {
     return Math.clamp(quotaBytes / itemBytes, 0, Integer.MAX_VALUE);
   }

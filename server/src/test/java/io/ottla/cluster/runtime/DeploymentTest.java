@@ -9,9 +9,12 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.server.TestHeaps;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeTopics;
@@ -23,6 +26,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -193,6 +197,30 @@ class DeploymentTest {
       assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
       assertThat(data.resolve("c2")).doesNotExist();
     }
+  }
+
+  @Test
+  void refusesToStartWithMoreBrokersThanItHasMemoryFor() throws IOException {
+    try (var deployment = TestDeployment.open(data)) {
+      deployment.createCluster("c1", 3);
+      deployment.createCluster("c2", 1);
+    }
+
+    assertThatThrownBy(() -> openWithMemory(400).close())
+        .isInstanceOf(IOException.class)
+        .hasMessageContainingAll("memory for 3 brokers", "need it for 4", "--memory 704MiB");
+
+    try (var deployment = openWithMemory(704)) {
+      assertThat(deployment.onlineClusters()).hasSize(2);
+    }
+  }
+
+  private Deployment openWithMemory(int memoryMib) throws IOException {
+    var settings =
+        TestDeployment.settings().withMemory(MemoryBudget.ofHeap(TestHeaps.heapBytes(memoryMib)));
+    return Deployment.open(
+        TestDeployment.config(new SystemDisk(), InstantSource.system(), settings, data),
+        Optional::empty);
   }
 
   @Test

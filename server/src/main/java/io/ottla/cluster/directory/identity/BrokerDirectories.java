@@ -407,6 +407,11 @@ public final class BrokerDirectories {
     return quarantined;
   }
 
+  /** Returns the number of brokers whose directories {@link #open} has found. */
+  public int initialLocalBrokerCount() {
+    return initialLocalBrokers.size();
+  }
+
   /** Returns the {@code cluster.json} entries of the local brokers. */
   private List<BrokerEntry> localEntries() {
     return files.current().brokers().stream()

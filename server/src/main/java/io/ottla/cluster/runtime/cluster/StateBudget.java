@@ -2,6 +2,7 @@ package io.ottla.cluster.runtime.cluster;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.platform.memory.ProcessMemory;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.limit.StateKind;
@@ -9,6 +10,7 @@ import io.ottla.state.limit.StateLimits;
 import io.ottla.state.limit.StateUsage;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.MetadataUsage;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -176,6 +178,18 @@ public final class StateBudget {
           load.plusCluster(cluster.localDataGroupCount(), cluster.mode().localReplicasPerGroup());
     }
     return load;
+  }
+
+  /**
+   * Checks that this process has memory for the data groups in its directories. On a node of a
+   * multi-node deployment, a broker has the replicas of three, and so counts three times.
+   */
+  public void checkExistingClusters(int dataGroups) throws IOException {
+    if (dataGroups > budget.maxBrokers()) {
+      throw new IOException(
+          "this process has memory for %d brokers, but its clusters need it for %d: start it with --memory %dMiB or more"
+              .formatted(budget.maxBrokers(), dataGroups, ProcessMemory.mibForBrokers(dataGroups)));
+    }
   }
 
   /**

@@ -1,7 +1,8 @@
-package io.ottla.server;
+package io.ottla.platform.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.server.TestHeaps;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,5 +54,13 @@ class ProcessMemoryTest {
         .get()
         .asString()
         .contains("expectedHeapBytes=" + DEFAULT_HEAP_BYTES);
+  }
+
+  @Test
+  void memoryThatIsNamedForBrokersHostsThem() {
+    for (int brokers = 4; brokers < 200; brokers++) {
+      long heapBytes = TestHeaps.heapBytes(ProcessMemory.mibForBrokers(brokers));
+      assertThat(MemoryBudget.ofHeap(heapBytes).maxBrokers()).isGreaterThanOrEqualTo(brokers);
+    }
   }
 }
