@@ -16,22 +16,26 @@ import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LineStream;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.SmallestMemory;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketException;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -91,7 +95,7 @@ class HostileEventsIT {
   private ServerProcess server;
   private String adminToken;
   private String readToken;
-  private int kafkaPort;
+  private List<Integer> kafkaPorts;
   private Api api;
 
   /**
@@ -109,12 +113,15 @@ class HostileEventsIT {
     Path config = directory.resolve("ottla.yaml");
     Files.writeString(config, "filters:\n  all: " + FILTER + "\n");
     launch();
-    kafkaPort = FreePorts.find(1).getFirst();
-    ObjectNode cluster = Api.object().put("name", "main").put("num_brokers", 1);
-    api.post("/cluster", cluster.put("kafka_port", kafkaPort)).expect(201);
     ObjectNode grant = Api.object().put("name", "end-user");
     grant.putArray("grants").add("read:*?all");
     readToken = api.post("/token", grant).expect(201).get("token").asString();
+  }
+
+  private void createCluster(int brokers) throws Exception {
+    kafkaPorts = FreePorts.find(brokers);
+    ObjectNode cluster = Api.object().put("name", "main").put("num_brokers", brokers);
+    api.post("/cluster", cluster.put("kafka_port", kafkaPorts.getFirst())).expect(201);
   }
 
   private void startEndpoint() throws IOException {
@@ -172,6 +179,7 @@ class HostileEventsIT {
 
   @Test
   void concurrentReadersOfAnExpandingEventNeitherEndTheServerNorItsNextStart() throws Exception {
+    createCluster(1);
     createTopic("t");
     List<String> webhooks = new ArrayList<>();
     for (int i = 0; i < 60; i++) {
@@ -204,6 +212,7 @@ class HostileEventsIT {
 
   @Test
   void everyReaderGetsAnEventThatExpandsTooMuchAsItIsStored() throws Exception {
+    createCluster(1);
     createTopic("t");
     byte[] framed = framed(30_000);
     publish("t", event -> event.put("key_base64", framed).put("value_base64", framed));
@@ -220,6 +229,7 @@ class HostileEventsIT {
 
   @Test
   void everyReaderGetsTheLargestEventsWithTheMostEscapes() throws Exception {
+    createCluster(1);
     String control = "\1".repeat(MAX_EVENT_BYTES);
     ObjectNode headers = Api.object();
     for (int i = 0; i < 10_000; i++) {
@@ -250,6 +260,7 @@ class HostileEventsIT {
 
   @Test
   void largestInputsOfEveryKindPassThroughEveryReaderAtOnce() throws Exception {
+    createCluster(1);
     List<Callable<?>> clients = new ArrayList<>();
     createTopic("expanding");
     byte[] framed = framed(DECODABLE_ITEMS);
@@ -277,6 +288,7 @@ class HostileEventsIT {
   @Test
   void largestBatchesOfTheDefaultMemoryPassThroughEveryReaderOfTheSmallestAtOnce()
       throws Exception {
+    createCluster(3);
     kill();
     var arguments = "--port 0 --kafka-port 0 --data-dir data --token-file tokens.json".split(" ");
     var command = new TestServer(directory).command(arguments);
@@ -284,19 +296,30 @@ class HostileEventsIT {
         ServerProcess.start(command.withArguments("--config", "ottla.yaml"), HangTimeout.DURATION));
     for (String codec : CODECS) {
       createTopic(codec);
-      assertThat(produce(codec, largestBatch(codec, DEFAULT_BATCH_BYTES)))
-          .containsExactly(Errors.NONE);
+      MemoryRecords batch = largestBatch(codec, DEFAULT_BATCH_BYTES);
+      await().until(() -> produce(codec, batch), Set.of(Errors.NONE)::equals);
     }
     kill();
     launch();
     List<Callable<?>> clients = new ArrayList<>();
     for (String codec : CODECS) {
       clients.addAll(readersOfBatches(codec));
+      createTopic("new-" + codec);
+      MemoryRecords batch = largestBatch(codec, SMALL_SERVER_BATCH_BYTES);
+      clients.add(() -> produceRepeatedly("new-" + codec, batch));
     }
 
     runAtOnce(clients);
 
     assertBatchesAreReadable();
+  }
+
+  /** Fills the memory for requests and for the latest entries of the journals. */
+  private boolean produceRepeatedly(String topic, MemoryRecords batch) {
+    for (int i = 0; i < 5; i++) {
+      await().until(() -> produce(topic, batch), Set.of(Errors.NONE)::equals);
+    }
+    return true;
   }
 
   /** Readers may be rejected during the load, but not after it. */
@@ -320,7 +343,10 @@ class HostileEventsIT {
         .isEqualTo(Map.of("k", MAX_EVENT_BYTES, "small", 10_000, "last", 10).get(key));
   }
 
-  private static void runAtOnce(List<Callable<?>> clients) throws Exception {
+  /** Many partitions and a queue on them occupy the heap meanwhile. */
+  private void runAtOnce(List<Callable<?>> clients) throws Exception {
+    api.post("/topic", Api.object().put("name", "wide").put("partitions", 600)).expect(201);
+    api.post("/queue", subscription("wide")).expect(201);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<?> result : clients.stream().map(threads::submit).toList()) {
         result.get();
@@ -355,32 +381,44 @@ class HostileEventsIT {
   }
 
   /**
-   * Returns a batch within 64 KiB of the given decoded size. It has events of the largest size, and
-   * then small ones. All values are JSON strings.
+   * Returns a batch within 64 KiB of the given decoded size, and of more than 2 MB as it is sent.
+   * It has events of the largest size, and then small ones. All values are JSON strings.
    */
   private static MemoryRecords largestBatch(String codec, int sizeBytes) {
+    // Snappy reduces a run of one character only to a twentieth.
+    double randomShare = 2_950_000.0 / sizeBytes - (codec.equals("snappy") ? 0.05 : 0.005);
+    var random = new Random(1);
     List<SimpleRecord> records = new ArrayList<>();
     int remainingBytes = sizeBytes;
     for (; remainingBytes > MAX_EVENT_BYTES; remainingBytes -= MAX_EVENT_BYTES) {
-      records.add(recordOf("k", MAX_EVENT_BYTES));
+      records.add(recordOf("k", MAX_EVENT_BYTES, randomShare, random));
     }
     for (; remainingBytes > 64 * 1024; remainingBytes -= 10_064) {
-      records.add(recordOf("small", 10_000));
+      records.add(recordOf("small", 10_000, randomShare, random));
     }
-    records.add(recordOf("last", 10));
-    return MemoryRecords.withRecords(
-        Compression.of(codec).build(), records.toArray(SimpleRecord[]::new));
+    records.add(recordOf("last", 10, randomShare, random));
+    MemoryRecords batch =
+        MemoryRecords.withRecords(
+            Compression.of(codec).build(), records.toArray(SimpleRecord[]::new));
+    assertThat(batch.sizeInBytes()).isGreaterThan(2_000_000);
+    return batch;
   }
 
-  private static SimpleRecord recordOf(String key, int sizeBytes) {
-    String value = '"' + "x".repeat(sizeBytes - key.length() - 2) + '"';
-    return new SimpleRecord(System.currentTimeMillis(), key.getBytes(UTF_8), value.getBytes(UTF_8));
+  private static SimpleRecord recordOf(
+      String key, int sizeBytes, double randomShare, Random random) {
+    byte[] value = new byte[sizeBytes - key.length()];
+    Arrays.fill(value, (byte) 'x');
+    for (int i = 0; i < randomShare * value.length; i++) {
+      int character = random.nextInt('#', '~');
+      value[i] = (byte) (character == '\\' ? '~' : character);
+    }
+    value[0] = '"';
+    value[value.length - 1] = '"';
+    return new SimpleRecord(System.currentTimeMillis(), key.getBytes(UTF_8), value);
   }
 
   private Set<Errors> produce(String topic, MemoryRecords batch) throws IOException {
-    var partition =
-        new ProduceRequestData.PartitionProduceData()
-            .setRecords(MemoryRecords.readableRecords(batch.buffer()));
+    var partition = new ProduceRequestData.PartitionProduceData();
     var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(60_000);
     request
         .topicData()
@@ -388,9 +426,20 @@ class HostileEventsIT {
             new ProduceRequestData.TopicProduceData()
                 .setName(topic)
                 .setPartitionData(List.of(partition)));
-    try (var kafka = RawKafkaClient.connect(kafkaPort, adminToken)) {
-      return kafka.errors(9, request);
+    Set<Errors> noLeader = Set.of(Errors.NOT_LEADER_OR_FOLLOWER);
+    for (int port : kafkaPorts) {
+      partition.setRecords(MemoryRecords.readableRecords(batch.buffer()));
+      try (var kafka = RawKafkaClient.connect(port, adminToken)) {
+        Set<Errors> errors = kafka.errors(9, request);
+        if (!errors.equals(noLeader)) {
+          return errors;
+        }
+      } catch (SocketException | EOFException e) {
+        // The server closes a connection that has waited too long for request memory.
+        return Set.of(Errors.NETWORK_EXCEPTION);
+      }
     }
+    return noLeader;
   }
 
   private void createValidatingTopic(String name) throws Exception {

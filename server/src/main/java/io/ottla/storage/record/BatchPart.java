@@ -32,7 +32,13 @@ public final class BatchPart {
    * @param endDelta the exclusive end of the offsets, relative to the base offset of the batch
    * @param bytes the well-formed records, which must not be modified
    */
-  record Content(int firstDelta, long endDelta, int recordCount, ByteBuffer bytes) {}
+  record Content(int firstDelta, long endDelta, int recordCount, ByteBuffer bytes) {
+    /** Returns a copy with its own array. */
+    Content copy() {
+      ByteBuffer copy = ByteBuffer.allocate(bytes.remaining()).put(bytes.duplicate()).flip();
+      return new Content(firstDelta, endDelta, recordCount, copy);
+    }
+  }
 
   BatchPart(RecordBatch batch, Content content) {
     this.batch = batch;

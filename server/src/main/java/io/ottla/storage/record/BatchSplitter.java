@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *       its bytes, so all replicas agree on whether it is corrupt. Only {@link #prefixOf} leaves
  *       that to its caller.
  *   <li>A thread decompresses more than {@link BatchPart#MAX_HEAP_BYTES} only while it holds {@link
- *       DecodingMemory}. That covers the uncompressed records and one part.
+ *       DecodingMemory}. That covers a buffer for the largest new batch, and one part.
  *   <li>Copies of a batch share their parts through a cache. The garbage collector may clear any
  *       part, even while the next ones are being added.
  * </ul>
@@ -33,10 +33,17 @@ import org.slf4j.LoggerFactory;
 final class BatchSplitter {
   private static final Logger LOG = LoggerFactory.getLogger(BatchSplitter.class);
 
-  private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+  /** Holds at least the largest new batch and its parts. */
+  private static final long CACHE_BYTES =
+      Math.max(
+          Runtime.getRuntime().maxMemory() / 8,
+          DecodedSize.MAX_NEW_RECORDS_BYTES + RecordBatch.MAX_BYTES);
 
   /** An uncompressed batch of this size has one part, so it is not looked up in the cache. */
   private static final int MAX_SMALL_BATCH_BYTES = 64 * 1024;
+
+  /** A reader drops a larger batch instead of waiting with it for a small permit. */
+  private static final int MAX_WAITING_BATCH_BYTES = 1 << 20;
 
   private static final int ENTRY_OVERHEAD_BYTES = 1024;
 
@@ -44,7 +51,7 @@ final class BatchSplitter {
   private static final Cache<Integer, Entry> CACHE =
       Caffeine.newBuilder()
           .softValues()
-          .maximumWeight(Math.max(HEAP_BYTES / 8, DecodedSize.MAX_BYTES + RecordBatch.MAX_BYTES))
+          .maximumWeight(CACHE_BYTES)
           .weigher((Integer _, Entry entry) -> entry.sizeBytes())
           .expireAfterAccess(Duration.ofSeconds(30))
           .scheduler(Scheduler.systemScheduler())
@@ -87,6 +94,13 @@ final class BatchSplitter {
   /** Like {@link #partAt}, but throws if the memory is in use. */
   static Content tryPartAt(RecordBatch batch, long offset)
       throws CorruptBatchException, DecompressionBusyException {
+    if (batch.sizeBytes() > MAX_WAITING_BATCH_BYTES && batch.compression() != Compression.NONE) {
+      Content cached = findCached(batch, offset);
+      if (cached != null) {
+        return cached;
+      }
+      DecompressionBusyException.checkSmallPermit();
+    }
     Content part = findWithoutReserving(batch, offset);
     if (part != null) {
       return part;
@@ -112,7 +126,7 @@ final class BatchSplitter {
       var buffer = new GrowableBuffer(0, BatchPart.MAX_HEAP_BYTES);
       GzipCodec.INSTANCE.decompressUntil(batch.payload(), buffer, finder::find);
       Content prefix = finder.prefix();
-      return prefix != null && findParts(batch, prefix).size() == 1 ? prefix : null;
+      return prefix != null && new PartFinder(batch).split(prefix).size() == 1 ? prefix : null;
     } catch (CorruptBatchException e) {
       return null; // Splitting distinguishes a large batch from a corrupt one.
     }
@@ -127,17 +141,16 @@ final class BatchSplitter {
     if (cached != null) {
       return cached;
     }
-    ByteBuffer records;
     try (var _ =
         batch.compression() == Compression.NONE ? null : Decompressor.acquireSmallPermit()) {
-      records = Codec.of(batch.compression()).decompress(batch.payload(), BatchPart.MAX_HEAP_BYTES);
-    } catch (CorruptBatchException.TooLarge e) {
-      return null;
-    } catch (CorruptBatchException e) {
-      throw recordCorruption(batch, e);
-    }
-    try {
-      List<Content> parts = findParts(batch, records.hasArray() ? records : copy(records));
+      ByteBuffer records;
+      try {
+        records =
+            Codec.of(batch.compression()).decompress(batch.payload(), BatchPart.MAX_HEAP_BYTES);
+      } catch (CorruptBatchException.TooLarge e) {
+        return null;
+      }
+      List<Content> parts = new PartFinder(batch).findRemaining(Codec.withArray(records));
       return parts.size() == 1 ? parts.getFirst() : cacheCopies(batch, parts, offset);
     } catch (CorruptBatchException e) {
       throw recordCorruption(batch, e);
@@ -146,75 +159,50 @@ final class BatchSplitter {
 
   private static Content splitLarge(RecordBatch batch, long offset) throws CorruptBatchException {
     Content cached = findCached(batch, offset);
+    if (cached != null) {
+      return cached;
+    }
     try {
-      return cached != null
-          ? cached
-          : cacheCopies(batch, findParts(batch, decompressLarge(batch)), offset);
+      try {
+        return split(batch, offset, DecodedSize.MAX_NEW_RECORDS_BYTES);
+      } catch (CorruptBatchException e) {
+        if (batch.compression() != Compression.ZSTD
+            || e instanceof CorruptBatchException.TooLarge) {
+          throw e;
+        }
+        // Only streaming limits the window of a frame, and all replicas must agree.
+        return split(batch, offset, DecodedSize.MAX_BYTES);
+      }
     } catch (CorruptBatchException e) {
       throw recordCorruption(batch, e);
     }
   }
 
   /**
-   * A batch that was stored with a larger heap may exceed the reservation. That is then the whole
-   * pool, so there is one such batch at a time.
+   * Decompresses a batch through a buffer of the given size. One that was stored with a larger heap
+   * may not fit. Its other parts are then dropped as they are checked, and none is cached.
    */
-  private static ByteBuffer decompressLarge(RecordBatch batch) throws CorruptBatchException {
-    int limitBytes = DecodedSize.MAX_NEW_RECORDS_BYTES;
-    try {
-      return Decompressor.large(batch.compression(), batch.payload(), limitBytes);
-    } catch (CorruptBatchException.TooLarge e) {
-      if (limitBytes == DecodedSize.MAX_BYTES) {
-        throw e;
-      }
-      return Decompressor.large(batch.compression(), batch.payload(), DecodedSize.MAX_BYTES);
+  static Content split(RecordBatch batch, long offset, int bufferBytes)
+      throws CorruptBatchException {
+    var finder = new PartFinder(batch);
+    var buffer =
+        new GrowableBuffer(
+            bufferBytes, DecodedSize.MAX_BYTES, bytes -> finder.drain(bytes, offset));
+    Codec.of(batch.compression()).decompress(batch.payload(), buffer);
+    List<Content> parts = finder.findRemaining(buffer.view());
+    if (!finder.hasDrained()) {
+      return cacheCopies(batch, parts, offset);
     }
+    Content kept = finder.keptPart();
+    return kept != null ? kept : parts.get(indexOfNearest(batch, parts, offset)).copy();
   }
 
-  private static List<Content> findParts(RecordBatch batch, ByteBuffer uncompressed)
-      throws CorruptBatchException {
-    long offsetCount = batch.nextOffset() - batch.baseOffset();
-    return findParts(batch, new Content(0, offsetCount, batch.recordCount(), uncompressed));
-  }
-
-  /** Checks all records, and returns at least one part. The parts are views of the input. */
-  private static List<Content> findParts(RecordBatch batch, Content whole)
-      throws CorruptBatchException {
-    ByteBuffer uncompressed = whole.bytes();
-    var records = new RecordScanner(batch, whole, batch.baseOffset() + whole.endDelta());
-    records.checkRecordCount(whole.recordCount());
-    List<Content> parts = new ArrayList<>(1);
-    int firstDelta = 0;
-    int partStart = 0;
-    int partRecords = 0;
-    long partHeapBytes = 0;
-    int position = 0;
-    while (records.next()) {
-      int sizeBytes = records.recordBytes();
-      long heapBytes =
-          sizeBytes
-              + BatchPart.RECORD_HEAP_BYTES
-              + (long) BatchPart.HEADER_HEAP_BYTES * records.checkHeaders();
-      if (partRecords > 0 && partHeapBytes + heapBytes > BatchPart.MAX_HEAP_BYTES) {
-        int delta = (int) (records.offset() - batch.baseOffset());
-        ByteBuffer bytes = uncompressed.slice(partStart, position - partStart);
-        parts.add(new Content(firstDelta, delta, partRecords, bytes));
-        firstDelta = delta;
-        partStart = position;
-        partRecords = 0;
-        partHeapBytes = 0;
-      }
-      partRecords++;
-      partHeapBytes += heapBytes;
-      position += sizeBytes;
+  private static int indexOfNearest(RecordBatch batch, List<Content> parts, long offset) {
+    int index = parts.size() - 1;
+    while (index > 0 && offset < batch.baseOffset() + parts.get(index).firstDelta()) {
+      index--;
     }
-    if (position != uncompressed.remaining()) {
-      throw new CorruptBatchException(
-          uncompressed.remaining() - position + " unexpected bytes after the last record");
-    }
-    ByteBuffer bytes = uncompressed.slice(partStart, position - partStart);
-    parts.add(new Content(firstDelta, whole.endDelta(), partRecords, bytes));
-    return parts;
+    return index;
   }
 
   private static @Nullable Content findCached(RecordBatch batch, long offset)
@@ -239,16 +227,13 @@ final class BatchSplitter {
    * one that is nearest to the offset.
    */
   private static Content cacheCopies(RecordBatch batch, List<Content> views, long offset) {
+    int nearestIndex = indexOfNearest(batch, views, offset);
+    Content nearest = views.get(nearestIndex).copy();
     List<CachedPart> parts = new ArrayList<>(views.size());
-    Content nearest = views.getFirst();
     for (Content view : views) {
-      var part =
-          new Content(view.firstDelta(), view.endDelta(), view.recordCount(), copy(view.bytes()));
+      Content part = parts.size() == nearestIndex ? nearest : view.copy();
       parts.add(
           new CachedPart(part.endDelta(), part.bytes().remaining(), new SoftReference<>(part)));
-      if (parts.size() == 1 || offset >= batch.baseOffset() + part.firstDelta()) {
-        nearest = part;
-      }
     }
     CACHE.put(batch.storedChecksum(), new Entry(copy(batch.checksummedBytes()), parts, null));
     return nearest;

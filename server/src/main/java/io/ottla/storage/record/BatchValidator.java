@@ -116,8 +116,11 @@ public final class BatchValidator {
   private BatchValidationResult validateLarge(Compression compression, ByteBuffer payload)
       throws CorruptBatchException {
     try (var _ = DecodingMemory.reserve(Decompressor.RESERVATION_BYTES)) {
-      return validateRecords(
-          Decompressor.large(compression, payload, DecodedSize.MAX_NEW_RECORDS_BYTES));
+      // A buffer that grows would need its old and its new array at once.
+      int limitBytes = DecodedSize.MAX_NEW_RECORDS_BYTES;
+      var buffer = new GrowableBuffer(limitBytes, limitBytes);
+      Codec.of(compression).decompress(payload, buffer);
+      return validateRecords(buffer.view());
     }
   }
 

@@ -18,6 +18,13 @@ sealed interface Codec permits PlainCodec, GzipCodec, SnappyCodec, Lz4Codec, Zst
     };
   }
 
+  /** Returns a view of the remaining bytes that has an array, and copies them only if it must. */
+  static ByteBuffer withArray(ByteBuffer source) {
+    return source.hasArray()
+        ? source.slice()
+        : ByteBuffer.allocate(source.remaining()).put(source.duplicate()).flip();
+  }
+
   /** Compresses {@code source[start, start + length)} and appends the result to {@code target}. */
   void compress(byte[] source, int start, int length, GrowableBuffer target);
 

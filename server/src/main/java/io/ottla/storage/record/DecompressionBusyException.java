@@ -16,8 +16,10 @@ public final class DecompressionBusyException extends IOException {
 
   /**
    * The right to wait for memory with a batch. Owners take turns, however many readers each has.
+   * There are four with the default heap, and two with the smallest.
    */
-  private static final FairPermits TURNS = new FairPermits(4);
+  private static final FairPermits TURNS =
+      new FairPermits(Math.clamp(Runtime.getRuntime().maxMemory() / (60 << 20), 1, 4));
 
   /** When the thread that has a turn stops waiting, by {@link System#nanoTime}. */
   private static final ScopedValue<Long> DEADLINE_NANOS = ScopedValue.newInstance();
@@ -46,6 +48,13 @@ public final class DecompressionBusyException extends IOException {
       try (var _ = TURNS.tryAcquire(remaining).orElseThrow(() -> busy)) {
         return ScopedValue.where(DEADLINE_NANOS, deadlineNanos).call(read::run);
       }
+    }
+  }
+
+  /** Throws if the caller would wait for a small permit, except in its turn. */
+  static void checkSmallPermit() throws DecompressionBusyException {
+    if (!DEADLINE_NANOS.isBound() && Decompressor.areSmallPermitsInUse()) {
+      throw new DecompressionBusyException();
     }
   }
 

@@ -2,24 +2,25 @@ package io.ottla.storage.record;
 
 import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
-import java.nio.ByteBuffer;
 
 /**
- * Decompresses the records of produced and stored batches within the memory for that. A caller
- * first tries with a {@linkplain #acquireSmallPermit permit}, so that ordinary batches never wait
- * behind large ones. Thread-safe.
+ * The memory for decompressing the records of produced and stored batches. A caller first tries
+ * with a {@linkplain #acquireSmallPermit permit}, so that ordinary batches never wait behind large
+ * ones. Thread-safe.
  */
 final class Decompressor {
-  /** The {@link DecodingMemory} that a caller of {@link #large} must hold. */
+  /** The {@link DecodingMemory} for a batch that is too large for a permit. */
   static final int RESERVATION_BYTES =
       DecodedSize.MAX_NEW_RECORDS_BYTES + DecodedSize.WORKING_BYTES;
 
   /**
-   * Keeps the memory of small decompressions independent of the number of processors: eight with
-   * the default heap. A holder only computes.
+   * Keeps the memory of small decompressions independent of the number of processors: seven with
+   * the default heap, and one with the smallest. A holder only computes.
    */
-  private static final FairPermits SMALL_PERMITS =
-      new FairPermits(Math.clamp(Runtime.getRuntime().maxMemory() / (60 << 20), 1, 1024));
+  private static final int SMALL_PERMIT_COUNT =
+      Math.clamp(Runtime.getRuntime().maxMemory() / (70 << 20), 1, 1024);
+
+  private static final FairPermits SMALL_PERMITS = new FairPermits(SMALL_PERMIT_COUNT);
 
   private Decompressor() {}
 
@@ -28,16 +29,7 @@ final class Decompressor {
     return SMALL_PERMITS.acquire();
   }
 
-  /**
-   * Returns the uncompressed records, which the caller must drop before its reservation ends.
-   *
-   * @throws CorruptBatchException.TooLarge if they exceed the limit
-   */
-  static ByteBuffer large(Compression compression, ByteBuffer payload, int limitBytes)
-      throws CorruptBatchException {
-    // A buffer that grows would need its old and its new array at once.
-    var buffer = new GrowableBuffer(limitBytes, limitBytes);
-    Codec.of(compression).decompress(payload, buffer);
-    return buffer.view();
+  static boolean areSmallPermitsInUse() {
+    return SMALL_PERMITS.used() == SMALL_PERMIT_COUNT;
   }
 }

@@ -3,6 +3,7 @@ package io.ottla.storage.record;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A growable byte buffer that exposes its backing array, so that codecs can write to it directly.
@@ -12,6 +13,15 @@ public final class GrowableBuffer extends OutputStream {
   private final int limitBytes;
   private byte[] array;
   private int length;
+  private int drainedBytes;
+  private @Nullable Drain drain;
+
+  /** Consumes the output of a codec while it is being produced. */
+  @FunctionalInterface
+  interface Drain {
+    /** Returns the number of bytes at the start of the content that are no longer needed. */
+    int consume(ByteBuffer content) throws CorruptBatchException;
+  }
 
   /**
    * Creates an empty buffer.
@@ -24,9 +34,41 @@ public final class GrowableBuffer extends OutputStream {
     this.limitBytes = limitBytes;
   }
 
+  /**
+   * Creates a buffer for the output of a codec, which grows only if the drain leaves too little
+   * room. Bytes that it has consumed still count towards the limit.
+   */
+  GrowableBuffer(int initialBytes, int limitBytes, Drain drain) {
+    this(initialBytes, limitBytes);
+    this.drain = drain;
+  }
+
+  boolean hasDrain() {
+    return drain != null;
+  }
+
+  /** Reserves what a codec expects to write, up to the limit, unless there is a drain. */
+  void reserveEstimate(long estimatedBytes) {
+    if (drain == null) {
+      reserve((int) Math.min(estimatedBytes, remainingBytes()));
+    }
+  }
+
+  /** Like {@link #reserve}, but checks the limit, and may lower the length by draining. */
+  byte[] reserveOutput(int additionalBytes) throws CorruptBatchException {
+    checkLimit(additionalBytes);
+    if (drain != null && array.length - length < additionalBytes) {
+      int consumedBytes = drain.consume(view());
+      length -= consumedBytes;
+      drainedBytes += consumedBytes;
+      System.arraycopy(array, consumedBytes, array, 0, length);
+    }
+    return reserve(additionalBytes);
+  }
+
   /** Returns whether the given number of bytes can be appended without exceeding the limit. */
   public boolean canAppend(int additionalBytes) {
-    return additionalBytes >= 0 && additionalBytes <= limitBytes - length;
+    return additionalBytes >= 0 && additionalBytes <= remainingBytes();
   }
 
   /** Throws if appending the given number of bytes would exceed the limit. */
@@ -38,7 +80,7 @@ public final class GrowableBuffer extends OutputStream {
 
   /** Returns the number of bytes that can be appended before the limit is reached. */
   int remainingBytes() {
-    return limitBytes - length;
+    return limitBytes - drainedBytes - length;
   }
 
   /**

@@ -37,13 +37,11 @@ enum GzipCodec implements Codec {
   /** Like {@link #decompress(ByteBuffer, GrowableBuffer)}, but may leave the rest unchecked. */
   void decompressUntil(ByteBuffer source, GrowableBuffer target, StopCondition condition)
       throws CorruptBatchException {
-    byte[] compressed = new byte[source.remaining()];
-    source.get(source.position(), compressed);
-    target.reserve(Math.min(target.remainingBytes(), compressed.length * 4 + 64));
-    try (GZIPInputStream gzip = new BoundedGzipStream(compressed)) {
+    target.reserveEstimate(source.remaining() * 4L + 64);
+    try (GZIPInputStream gzip = new BoundedGzipStream(Codec.withArray(source))) {
       byte[] chunk = new byte[CHUNK_BYTES];
       for (int count = gzip.read(chunk); count >= 0; count = gzip.read(chunk)) {
-        target.checkLimit(count);
+        target.reserveOutput(count);
         target.append(chunk, 0, count);
         if (condition.isMet(target.view())) {
           return;
@@ -65,8 +63,10 @@ enum GzipCodec implements Codec {
 
     private int depth;
 
-    BoundedGzipStream(byte[] compressed) throws IOException {
-      super(new ByteArrayInputStream(compressed), CHUNK_BYTES);
+    BoundedGzipStream(ByteBuffer source) throws IOException {
+      super(
+          new ByteArrayInputStream(source.array(), source.arrayOffset(), source.limit()),
+          CHUNK_BYTES);
     }
 
     @Override

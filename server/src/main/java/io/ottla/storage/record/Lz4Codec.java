@@ -76,9 +76,11 @@ enum Lz4Codec implements Codec {
 
   @Override
   public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
-    byte[] compressed = new byte[source.remaining()];
-    source.get(source.position(), compressed);
-    ByteBuffer frame = ByteBuffer.wrap(compressed).order(ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer input = Codec.withArray(source);
+    byte[] compressed = input.array();
+    ByteBuffer frame =
+        ByteBuffer.wrap(compressed, input.arrayOffset(), input.limit())
+            .order(ByteOrder.LITTLE_ENDIAN);
     require(frame.remaining() >= 7 && frame.getInt() == MAGIC, "missing frame header");
     int descriptorPosition = frame.position();
     int flags = frame.get();
@@ -94,16 +96,23 @@ enum Lz4Codec implements Codec {
     byte headerChecksum =
         (byte) (HASH.hash(compressed, descriptorPosition, descriptorBytes, 0) >>> 8);
     require(frame.get() == headerChecksum, "header checksum mismatch");
-    long estimatedBytes = (long) ESTIMATED_EXPANSION * compressed.length + BLOCK_BYTES;
-    target.reserve((int) Math.min(estimatedBytes, target.remainingBytes()));
-    while (decompressBlock(frame, compressed, flags, blockBytes, target)) {
-      require(frame.remaining() >= 4, "truncated block header");
-    }
-    if ((flags & CONTENT_CHECKSUM) != 0) {
-      require(frame.remaining() >= 4, "truncated content checksum");
-      require(
-          frame.getInt() == HASH.hash(target.array(), 0, target.length(), 0),
-          "content checksum mismatch");
+    target.reserveEstimate((long) ESTIMATED_EXPANSION * input.limit() + BLOCK_BYTES);
+    try (var checksum =
+        (flags & CONTENT_CHECKSUM) == 0
+            ? null
+            : XXHashFactory.safeInstance().newStreamingHash32(0)) {
+      int remainingBytes = target.remainingBytes();
+      while (decompressBlock(frame, compressed, flags, blockBytes, target)) {
+        int count = remainingBytes - target.remainingBytes();
+        remainingBytes -= count;
+        if (checksum != null) {
+          checksum.update(target.array(), target.length() - count, count);
+        }
+      }
+      if (checksum != null) {
+        require(frame.remaining() >= 4, "truncated content checksum");
+        require(frame.getInt() == checksum.getValue(), "content checksum mismatch");
+      }
     }
   }
 
@@ -127,14 +136,14 @@ enum Lz4Codec implements Codec {
           frame.getInt() == HASH.hash(compressed, blockStart, size, 0), "block checksum mismatch");
     }
     if ((blockHeader & UNCOMPRESSED_BLOCK) != 0) {
-      target.checkLimit(size);
+      target.reserveOutput(size);
       target.append(compressed, blockStart, size);
       return true;
     }
     int maxBytes = (int) Math.min(blockBytes, size * MAX_EXPANSION);
     int capacity = Math.min(maxBytes, target.remainingBytes());
     try {
-      byte[] array = target.reserve(capacity);
+      byte[] array = target.reserveOutput(capacity);
       int count =
           DECOMPRESSOR.decompress(compressed, blockStart, size, array, target.length(), capacity);
       target.setLength(target.length() + count);

@@ -58,7 +58,7 @@ abstract class RecordFieldReader {
     return count;
   }
 
-  private void addDecodedBytes(long addedBytes) throws CorruptBatchException.TooLarge {
+  final void addDecodedBytes(long addedBytes) throws CorruptBatchException.TooLarge {
     decodedBytes += addedBytes;
     if (decodedBytes > DecodedSize.MAX_BYTES) {
       throw new CorruptBatchException.TooLarge(

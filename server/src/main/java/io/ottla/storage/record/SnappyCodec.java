@@ -3,7 +3,6 @@ package io.ottla.storage.record;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import org.xerial.snappy.Snappy;
 
 /**
@@ -46,13 +45,11 @@ enum SnappyCodec implements Codec {
 
   @Override
   public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
-    byte[] compressed = new byte[source.remaining()];
-    source.get(source.position(), compressed);
-    if (!isFramed(compressed)) {
-      decompressBlock(compressed, 0, compressed.length, target);
+    ByteBuffer frame = Codec.withArray(source);
+    if (!isFramed(frame)) {
+      decompressBlock(frame.array(), frame.arrayOffset(), frame.limit(), target);
       return;
     }
-    ByteBuffer frame = ByteBuffer.wrap(compressed);
     frame.position(HEADER_BYTES);
     while (frame.hasRemaining()) {
       int size = frame.remaining() < 4 ? -1 : frame.getInt();
@@ -60,14 +57,14 @@ enum SnappyCodec implements Codec {
         throw new CorruptBatchException(
             "invalid snappy data: compressed block length %d is out of range".formatted(size));
       }
-      decompressBlock(compressed, frame.position(), size, target);
+      decompressBlock(frame.array(), frame.arrayOffset() + frame.position(), size, target);
       frame.position(frame.position() + size);
     }
   }
 
-  private static boolean isFramed(byte[] compressed) {
-    return compressed.length >= HEADER_BYTES
-        && Arrays.equals(compressed, 0, MAGIC.length, MAGIC, 0, MAGIC.length);
+  private static boolean isFramed(ByteBuffer input) {
+    return input.limit() >= HEADER_BYTES
+        && input.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC));
   }
 
   /**
@@ -82,8 +79,7 @@ enum SnappyCodec implements Codec {
         throw new CorruptBatchException(
             "invalid snappy data: uncompressed block length %d is out of range".formatted(length));
       }
-      target.checkLimit(length);
-      byte[] array = target.reserve(length);
+      byte[] array = target.reserveOutput(length);
       int count = Snappy.uncompress(source, start, size, array, target.length());
       target.setLength(target.length() + count);
     } catch (CorruptBatchException e) {

@@ -2,16 +2,21 @@ package io.ottla.storage.record;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
+import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
  * The Zstandard codec (RFC 8878). Frames are decompressed in a single call directly into the target
- * array, so no memory is allocated for the window size that a frame declares.
+ * array, so no memory is allocated for the window size that a frame declares. Only output that must
+ * be drained is streamed.
  */
 enum ZstdCodec implements Codec {
   INSTANCE;
 
   private static final int LEVEL = 3;
+  private static final int CHUNK_BYTES = 64 * 1024;
 
   /** A block has at least 4 bytes, and yields at most 128 KiB (RFC 8878, section 3.1.1.2). */
   private static final long MAX_EXPANSION = 32 * 1024;
@@ -35,18 +40,23 @@ enum ZstdCodec implements Codec {
 
   @Override
   public void decompress(ByteBuffer source, GrowableBuffer target) throws CorruptBatchException {
-    byte[] compressed = new byte[source.remaining()];
-    source.get(source.position(), compressed);
+    ByteBuffer input = Codec.withArray(source);
     int estimatedBytes =
-        (int) Math.max(1024, Math.min(target.remainingBytes(), compressed.length * 8L));
+        (int) Math.max(1024, Math.min(target.remainingBytes(), input.limit() * 8L));
     while (true) {
-      byte[] array = target.reserve(Math.min(target.remainingBytes(), estimatedBytes));
+      target.reserveEstimate(estimatedBytes);
+      byte[] array = target.array();
       int capacity = Math.min(target.remainingBytes(), array.length - target.length());
       long size;
       try {
         size =
             Zstd.decompressByteArray(
-                array, target.length(), capacity, compressed, 0, compressed.length);
+                array,
+                target.length(),
+                capacity,
+                input.array(),
+                input.arrayOffset(),
+                input.limit());
       } catch (ZstdException e) {
         size = -e.getErrorCode();
       }
@@ -55,12 +65,31 @@ enum ZstdCodec implements Codec {
         return;
       }
       // The library also reports a lack of capacity for a block that exceeds its frame's window.
-      long maxBytes = MAX_EXPANSION * compressed.length;
+      long maxBytes = MAX_EXPANSION * input.limit();
       if (Zstd.getErrorCode(size) != TARGET_TOO_SMALL || capacity >= maxBytes) {
         throw new CorruptBatchException("invalid zstd data: " + Zstd.getErrorName(size));
       }
       target.checkLimit(capacity + 1);
+      if (target.hasDrain()) {
+        stream(input, target);
+        return;
+      }
       estimatedBytes = (int) Math.min(target.remainingBytes(), Math.min(maxBytes, capacity * 4L));
+    }
+  }
+
+  private static void stream(ByteBuffer input, GrowableBuffer target) throws CorruptBatchException {
+    var source = new ByteArrayInputStream(input.array(), input.arrayOffset(), input.limit());
+    try (var zstd = new ZstdInputStreamNoFinalizer(source)) {
+      byte[] chunk = new byte[CHUNK_BYTES];
+      for (int count = zstd.read(chunk); count >= 0; count = zstd.read(chunk)) {
+        target.reserveOutput(count);
+        target.append(chunk, 0, count);
+      }
+    } catch (CorruptBatchException e) {
+      throw e;
+    } catch (IOException e) {
+      throw new CorruptBatchException("invalid zstd data: " + e.getMessage(), e);
     }
   }
 }

@@ -4,19 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.management.ThreadMXBean;
 import io.ottla.content.filter.FilterThrottle;
 import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.testkit.Seeds;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests how large batches are divided, shared and waited for. */
 @Isolated("uses the memory for decoding, which the process shares")
@@ -36,6 +40,29 @@ class BatchSplitterTest {
     }
 
     assertThat(parts).containsExactly("1000-1050:4", "1050-1090:4", "1090-1200:1");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
+  @Tag("merge")
+  void batchThatExceedsTheBufferHasTheSamePartsAndIsNeverHeldAsAWhole(Compression compression)
+      throws Exception {
+    var random = new Random(1);
+    var builder = new RecordBatchBuilder(compression);
+    for (int i = 0; i < 600; i++) {
+      var value = ByteBuffer.allocate(i % 200 == 70 ? 3 << 20 : 8 + random.nextInt(60_000));
+      builder.append(2 * i + 1, 0, null, value.putLong(0, random.nextLong()), List.of());
+    }
+    RecordBatch batch = RecordBatch.wrap(builder.buildSparse(1300).putLong(0, 1000));
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    for (long offset : List.of(999L, 1141L, 1700L, 2190L, 2300L)) {
+      long allocatedBefore = threads.getCurrentThreadAllocatedBytes();
+      BatchPart.Content part = BatchSplitter.split(batch, offset, 10 << 20);
+
+      assertThat(threads.getCurrentThreadAllocatedBytes() - allocatedBefore).isLessThan(18 << 20);
+      assertThat(part).isEqualTo(batch.partAt(offset).content());
+    }
   }
 
   @Test

@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Semaphore;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +45,13 @@ final class ScanPass {
 
   /** One thread scans all partitions of a data group, so it must not wait for the bucket. */
   private static final ReadTarget TARGET = ReadTarget.HEAP.withoutWaiting();
+
+  /**
+   * The scans of all data groups that may hold a batch and one of its parts: seven with the default
+   * heap, and one with the smallest. A thread acquires this before any other permit or memory.
+   */
+  private static final Semaphore READ_PERMITS =
+      new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() / (70 << 20), 1, 1024), true);
 
   /** Bounds the size of the command. Each match, run of errors and queue that has left counts. */
   private static final int MAX_RESULTS = 5000;
@@ -125,6 +133,7 @@ final class ScanPass {
     examinedEnd = from;
     endOffset = end;
     while (!isDone()) {
+      READ_PERMITS.acquireUninterruptibly();
       try {
         scanRead(
             reader.read(partition.topicId(), partition.partition(), nextOffset, READ_BYTES, TARGET),
@@ -141,6 +150,7 @@ final class ScanPass {
           break;
         }
       } finally {
+        READ_PERMITS.release();
         throttle.release();
       }
     }

@@ -17,7 +17,10 @@ import java.util.concurrent.ArrayBlockingQueue;
  * thread would.
  */
 final class BatchBuilders {
-  private static final int MAX_POOLED_PER_COMPRESSION = 8;
+  /** Seven with the default heap, and one with the smallest. */
+  private static final int MAX_POOLED_PER_COMPRESSION =
+      Math.clamp(Runtime.getRuntime().maxMemory() / (70 << 20), 1, 8);
+
   private static final int MAX_POOLED_BUFFER_BYTES = 1 << 20;
 
   private final Map<Compression, Queue<RecordBatchBuilder>> idle = new EnumMap<>(Compression.class);

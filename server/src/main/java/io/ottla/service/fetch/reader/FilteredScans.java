@@ -25,10 +25,10 @@ public final class FilteredScans {
 
   /**
    * Bounds the memory of batches that have been read and are waiting for a processor. It is 16 with
-   * the default heap.
+   * the default heap, and two with the smallest.
    */
   private static final int MAX_CONCURRENT_LOG_READS =
-      Math.clamp(Runtime.getRuntime().maxMemory() / (30 << 20), 2, 16);
+      Math.clamp((Runtime.getRuntime().maxMemory() - (90 << 20)) / (24 << 20), 2, 16);
 
   /** Allows 4,000 passes without a match per second. */
   private static final long EMPTY_PASS_INTERVAL_NANOS = Duration.ofMillis(1).toNanos() / 4;
