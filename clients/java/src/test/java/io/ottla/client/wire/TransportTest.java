@@ -50,7 +50,11 @@ class TransportTest {
 
   private Fields callWithRetries(Transport transport, Duration timeout) {
     return transport.callWithRetries(
-        Request.get("x").timeout(LONG_WAIT), timeout, warnings::add, Fields::of);
+        Request.get("x").timeout(LONG_WAIT),
+        timeout,
+        /* waitsAtLimits= */ false,
+        warnings::add,
+        Fields::of);
   }
 
   private static OttlaException failureOf(ThrowingCallable call) {

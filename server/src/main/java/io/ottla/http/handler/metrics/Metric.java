@@ -26,8 +26,7 @@ public enum Metric {
   HEALTH_PROBLEMS(
       GAUGE,
       "ottla_problems",
-      "[experimental] The entries of GET /problems. Exported by the controller, and by nodes that"
-          + " reach none.",
+      "[experimental] Entries of GET /problems, from the controller or a node that reaches none.",
       "code",
       "severity",
       "cluster",
