@@ -70,11 +70,13 @@ public final class GetConsole implements RequestHandler {
   @Override
   public Reply handle(Request request) {
     List<String> path = request.pathParameters();
+    // A provider's response to a sign-in is in the query of the page, whose script reads it.
+    if (!path.isEmpty() || client.get().isEmpty()) {
+      request.fields(Set.of());
+    }
     if (path.isEmpty()) {
-      // The query is the provider's response to a sign-in, which the page reads.
       return indexPage.replyTo(request.headers(), contentSecurityPolicy());
     }
-    request.fields(Set.of());
     PageFile file =
         files
             .file(path.getFirst())
