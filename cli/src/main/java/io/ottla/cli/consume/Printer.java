@@ -48,7 +48,7 @@ final class Printer {
   /** Warns that a partition ends before the position of its reader. Any thread may call this. */
   void reportTruncation(int partition, long endOffset) {
     console.printMessage(
-        "ottla: partition %d was truncated at offset %d; continuing from there"
+        "ottla: partition %s was truncated at offset %s; continuing from there"
             .formatted(partition, endOffset));
   }
 
