@@ -38,7 +38,8 @@ class QueuePageIT {
     console.link("steered").click();
     assertThat(console.status()).hasText("Paused");
     console.link("Dead 4").click();
-    assertThat(console.text("<b>no markup</b>")).hasCount(5);
+    // Four jobs, their error, and the problem that names it.
+    assertThat(console.text("<b>no markup</b>")).hasCount(6);
     assertThat(console.rows("Errors")).hasCount(1);
 
     console.button("Redrive").first().click();
