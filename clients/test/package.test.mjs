@@ -117,7 +117,7 @@ test('tinyproxy forwards http, and tunnels https', { timeout }, async (t) => {
 
   assert.equal(await publish('secret', { NODE_EXTRA_CA_CERTS: 'cert.pem' }), 'via\nmain\n');
   assert.match(await publish('secret'), /^via\ntls_failed /);
-  const refusals = await publish('mistaken', { NODE_EXTRA_CA_CERTS: 'cert.pem' });
-  assert.match(refusals, new RegExp(`^(.* through the proxy http://127.0.0.1:${port}\\b.*40[17].*\n){2}$`));
-  assert.doesNotMatch(refusals, /mistaken/);
+  const rejections = await publish('mistaken', { NODE_EXTRA_CA_CERTS: 'cert.pem' });
+  assert.match(rejections, new RegExp(`^(.* through the proxy http://127.0.0.1:${port}\\b.*40[17].*\n){2}$`));
+  assert.doesNotMatch(rejections, /mistaken/);
 });

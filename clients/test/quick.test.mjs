@@ -385,7 +385,7 @@ describe('a producer', () => {
 });
 
 describe('the limit on ids', () => {
-  /** Starts a stub whose clock advances by 80 s with each refusal, so that two of them exceed the default deadline. */
+  /** Starts a stub whose clock advances by 80 s with each rejection, so that two of them exceed the default deadline. */
   async function startLimitedStub(t, respond, options) {
     const now = performance.now.bind(performance);
     let aheadMs = 0;
@@ -449,8 +449,8 @@ describe('the limit on ids', () => {
 
   it('does not delay a cancellation', async (t) => {
     const stop = new AbortController();
-    const refusal = problem(429, 'too_many_ids', true, { 'Retry-After': '60' });
-    const { ottla, requests } = await startStub(t, () => refusal, { warn: () => stop.abort() });
+    const rejection = problem(429, 'too_many_ids', true, { 'Retry-After': '60' });
+    const { ottla, requests } = await startStub(t, () => rejection, { warn: () => stop.abort() });
     await assert.rejects(ottla.publish('t', { id: '0' }, { signal: stop.signal }), { name: 'AbortError' });
     assert.equal(requests.length, 1);
   });

@@ -473,7 +473,7 @@ class ProducerTest(StubTest):
 
 
 class IdLimitTest(StubTest):
-    """The clock advances by ten seconds with each refusal, so that three of them exceed the timeout."""
+    """The clock advances by ten seconds with each rejection, so that three of them exceed the timeout."""
 
     def setUp(self):
         super().setUp()
@@ -488,7 +488,7 @@ class IdLimitTest(StubTest):
         return problem(429, code, retriable=True)
 
     def reply_in_turn(self, *replies):
-        """Like `reply_with`, but a string is a refusal with that code."""
+        """Like `reply_with`, but a string is a rejection with that code."""
         remaining = iter(replies)
         self.server.respond = lambda request: self.refuse(reply) if isinstance(reply := next(remaining, None), str) else reply
 

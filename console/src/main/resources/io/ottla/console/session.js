@@ -90,7 +90,7 @@ async function renewIfExpiring() {
   }
 }
 
-/** Only the provider's refusal ends the session. After any other failure, the next request tries again. */
+/** Only the provider's rejection ends the session. After any other failure, the next request tries again. */
 async function renew() {
   try {
     const renewed = await provider.signinSilent();

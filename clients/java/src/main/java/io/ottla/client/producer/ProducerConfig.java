@@ -206,7 +206,7 @@ public final class ProducerConfig {
     /**
      * Sets how long a record is retried, measured from the call to {@code send}. At the limit on
      * ids, a record or transaction fails with {@code too_many_ids} after this time. Only the
-     * default starts again after each such refusal, unless the record may have been appended.
+     * default starts again after each such rejection, unless the record may have been appended.
      *
      * @param deliveryTimeout at least 1 ms; 120 s by default
      * @return this builder
