@@ -8323,6 +8323,10 @@ components:
             A random name that all takes of one process share, and that changes when it restarts. If such a take finds that one of the
             process's own leases has expired, the event waits 30 seconds for its acknowledgement or renewal instead of being redelivered.
           type: string
+        check_idle:
+          x-stability: experimental
+          description: 'Whether the response has `idle`. A take without events then fails with `503` while a partition has no leader. Default: `false`.'
+          type: boolean
         concurrent:
           description: 'Whether the events will be processed at the same time. A queue with `"order":"partition"` then returns at most one. Default: `false`.'
           type: boolean
@@ -8392,6 +8396,12 @@ components:
         lost: {description: Leases that were lost. Their events have been or will be redelivered. A renewal of finished events is also listed., type: array, items: {type: string}}
         lease_ms: {description: 'The duration of new and renewed leases, in milliseconds', type: integer}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
+        idle:
+          x-stability: experimental
+          description: |
+            With `check_idle`: whether the take got no events, and the queue is paused or every partition has confirmed that no job can be
+            delivered now. An empty `events` alone does not show that, for example during an election.
+          type: boolean
         lease: {description: The lease for the entire batch, type: [string, 'null']}
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
 
