@@ -1,9 +1,10 @@
 import type { StoredEvent } from './events.js';
 import type { AckResponse, Lease, QueueClient } from './lease.js';
+import type { StopConditions } from './stop-conditions.js';
 import { type Send, sleep } from './transport.js';
 
 export type LeasedEvent<T> = StoredEvent<T> & { delivery: number; lease: string };
-export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[] };
+export type TakeResponse<T> = AckResponse & { events: LeasedEvent<T>[]; idle?: boolean };
 
 /** The loops that share a request. The nth gets its nth event. */
 type Batch<T> = { finished: Lease[]; response: Promise<TakeResponse<T> | undefined>; endLinger(): void };
@@ -13,6 +14,9 @@ const ACCEPTING_POLL_MS = 2000;
 
 /** Below the deadline of a stop, so that only an unanswered poll is aborted. */
 const IDLE_POLL_MS = 7000;
+
+/** For a worker that stops when idle. It ends within two such polls. */
+const SHORT_POLL_MS = 500;
 
 /** The request that ends the polls is repeated, because it may overtake one. */
 const END_POLLS_INTERVAL_MS = 250;
@@ -26,6 +30,7 @@ const LINGER_MS = 2;
  */
 export class TakeCombiner<T> {
   readonly #queue: QueueClient;
+  readonly #conditions: StopConditions;
   readonly #raw: boolean | undefined;
   /** Keeps the server from giving an idle loop the event of another loop whose lease has expired in an outage. */
   readonly #worker = crypto.randomUUID();
@@ -34,8 +39,9 @@ export class TakeCombiner<T> {
   readonly #openBatches = new Map<string, Batch<T>>();
   #runningPolls = 0;
 
-  constructor(queue: QueueClient, raw?: boolean) {
+  constructor(queue: QueueClient, conditions: StopConditions, raw?: boolean) {
     this.#queue = queue;
+    this.#conditions = conditions;
     this.#raw = raw;
   }
 
@@ -95,12 +101,14 @@ export class TakeCombiner<T> {
 
   /** Retries have the same id, so they get the events of a lost response. */
   async #poll(finished: Lease[]): Promise<TakeResponse<T> | undefined> {
-    const waitMs = finished.length > 0 ? ACCEPTING_POLL_MS : IDLE_POLL_MS;
+    const longPollMs = finished.length > 0 ? ACCEPTING_POLL_MS : IDLE_POLL_MS;
+    const waitMs = this.#conditions.stopsWhenIdle ? SHORT_POLL_MS : longPollMs;
     const fields = {
       id: crypto.randomUUID(),
       worker: this.#worker,
       wait_ms: waitMs,
       raw: this.#raw,
+      ...(this.#conditions.shouldCheckIdle && { check_idle: true }),
       ...(finished.length > 0 && { accept: finished.map((lease) => lease.token) }),
       ...(finished.length > 1 && { max_events: finished.length, concurrent: true }),
     };

@@ -4,13 +4,18 @@ import { describe, type Handler, reasonOf, runHandler, UnusableHandler } from '.
 import { type Job, Postpone, Rejected, RetryLater } from './job.js';
 import { type AckResponse, Lease, QueueClient } from './lease.js';
 import { Shutdown } from './shutdown.js';
-import { partitionOf, TakeCombiner } from './takes.js';
+import { StopConditions } from './stop-conditions.js';
+import { partitionOf, TakeCombiner, type TakeResponse } from './takes.js';
 import { type Send, signalOf, type Transport } from './transport.js';
 
 /** @stable */
 export interface WorkOptions {
   /** The number of events processed at the same time, 1 to 1,000. Each uses at most one connection. Default: 1. */
   concurrency?: number;
+  /** The number of jobs after which the worker ends. Each delivery counts, whatever its outcome. Default: unlimited. @experimental */
+  maxJobs?: number;
+  /** Whether the worker ends once no handler is running, and no job is due or the queue is paused. Default: false. @experimental */
+  stopWhenIdle?: boolean;
   /** Whether values with a schema id are delivered as stored, in `value_base64`, instead of as JSON. Default: false. */
   raw?: boolean;
   /** Stops the worker. No handler starts afterwards, and a failure of a running one uses no attempt. */
@@ -24,18 +29,23 @@ const MAX_CONCURRENCY = 1000;
 
 /** See `Ottla.work`. An error of one loop stops the others, and is thrown when their handlers have ended. */
 export async function work<T>(transport: Transport, queue: string, handle: Handler<Job<T>>, options: WorkOptions) {
-  const { concurrency = 1, raw } = options;
+  const { concurrency = 1, maxJobs = Infinity, stopWhenIdle = false, raw } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > MAX_CONCURRENCY) {
     throw new RangeError(`The concurrency must be an integer from 1 to ${MAX_CONCURRENCY}, not ${concurrency}.`);
   }
+  if (maxJobs !== Infinity && !(Number.isInteger(maxJobs) && maxJobs >= 1)) {
+    throw new RangeError(`maxJobs must be a positive integer, not ${maxJobs}.`);
+  }
   const errors: unknown[] = [];
   const client = new QueueClient(transport, queue, new Shutdown(signalOf(options)));
-  const takes = new TakeCombiner<T>(client, raw);
-  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(client, takes, handle));
+  const conditions = new StopConditions(concurrency, maxJobs, stopWhenIdle);
+  const takes = new TakeCombiner<T>(client, conditions, raw);
+  const loops = Array.from({ length: concurrency }, () => new WorkerLoop(client, takes, conditions, handle));
   const ended = new AbortController();
   client.shutdown.signal.addEventListener('abort', () => void takes.endPolls(ended.signal));
   await Promise.all(loops.map((loop) => loop.run().catch((error) => errors.push(error))));
   ended.abort();
+  client.shutdown.stop();
   if (errors.length > 0) throw errors[0];
 }
 
@@ -43,34 +53,41 @@ export async function work<T>(transport: Transport, queue: string, handle: Handl
 class WorkerLoop<T> {
   readonly #queue: QueueClient;
   readonly #takes: TakeCombiner<T>;
+  readonly #conditions: StopConditions;
   readonly #handle: Handler<Job<T>>;
   /** The lease of a finished event. It is accepted with the next take, which saves a request. */
   #finished: Lease | undefined;
 
-  constructor(queue: QueueClient, takes: TakeCombiner<T>, handle: Handler<Job<T>>) {
+  constructor(queue: QueueClient, takes: TakeCombiner<T>, conditions: StopConditions, handle: Handler<Job<T>>) {
     this.#queue = queue;
     this.#takes = takes;
+    this.#conditions = conditions;
     this.#handle = handle;
   }
 
   async run(): Promise<void> {
     try {
       await this.#processUntilStopped();
-    } finally {
+    } catch (error) {
       this.#queue.shutdown.stop();
-      if (this.#finished) await this.#acknowledge(this.#finished, { type: 'accept' });
+      throw error;
+    } finally {
+      try {
+        if (this.#finished) await this.#acknowledge(this.#finished, { type: 'accept' });
+      } finally {
+        this.#conditions.onLoopEnded();
+      }
     }
   }
 
   async #processUntilStopped(): Promise<void> {
     let previous: string | undefined;
-    while (!this.#queue.shutdown.isStopped) {
-      const response = await this.#takes.take(previous, this.#finished);
+    while (this.#conditions.tryBeginSearch()) {
+      const response = await this.#awaitJob(previous);
       if (!response) return;
-      this.#finished = undefined;
-      const event = response.events.at(0);
-      previous = event && partitionOf(event);
-      if (!event) continue;
+      this.#conditions.onJob();
+      const [event] = response.events;
+      previous = partitionOf(event);
       extractId(event);
       const { topic, partition, offset, delivery } = event;
       const label = `queue=${this.#queue.name} topic=${topic} partition=${partition} offset=${offset} delivery=${delivery}`;
@@ -78,6 +95,19 @@ class WorkerLoop<T> {
       const job = Object.assign(event, { leaseLost: lease.lost, acceptWith: lease.acceptWith.bind(lease) });
       await this.#process(job, lease, response.time_limit_ms);
     }
+  }
+
+  /** Polls until a response has an event. Resolves to undefined if the worker stops first. */
+  async #awaitJob(previous?: string): Promise<TakeResponse<T> | undefined> {
+    for (; !this.#queue.shutdown.isStopped; previous = undefined) {
+      const response = await this.#takes.take(previous, this.#finished);
+      if (!response) break;
+      this.#finished = undefined;
+      if (response.events.length > 0) return response;
+      if (response.idle) this.#queue.shutdown.stop();
+      else await this.#conditions.onEmptyPoll();
+    }
+    return undefined;
   }
 
   async #process(job: Job<T>, lease: Lease, timeLimitMs?: number): Promise<void> {

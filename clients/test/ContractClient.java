@@ -72,6 +72,8 @@ public final class ContractClient {
 
   private static void work(String queue, int concurrency) {
     OttlaWorker worker = OttlaWorker.of(SERVER, queue).concurrency(concurrency);
+    Optional.ofNullable(System.getenv("MAX_JOBS")).map(Long::valueOf).ifPresent(worker::maxJobs);
+    worker.stopWhenIdle(System.getenv("STOP_WHEN_IDLE") != null);
     onSigterm(worker::close);
     worker.run(ContractClient::handleJob);
   }

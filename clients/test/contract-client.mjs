@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Ottla, Postpone, Rejected, RetryLater } from 'ottla';
 
 const [mode, name, handlerName, concurrency] = process.argv.slice(2);
-const { OTTLA_URL, SESSION_TIMEOUT_MS, TIMEOUT_MS, TOKEN_PATH } = process.env;
+const { MAX_JOBS, OTTLA_URL, SESSION_TIMEOUT_MS, STOP_WHEN_IDLE, TIMEOUT_MS, TOKEN_PATH } = process.env;
 const token = TOKEN_PATH && (() => readFileSync(TOKEN_PATH, 'utf8').trim());
 const ottla = new Ottla(OTTLA_URL, { token, timeoutMs: TIMEOUT_MS && Number(TIMEOUT_MS) });
 const stop = new AbortController();
@@ -63,7 +63,8 @@ async function publish(count) {
 
 const sessionTimeoutMs = SESSION_TIMEOUT_MS && Number(SESSION_TIMEOUT_MS);
 const handler = { handle, *generator() {}, async *asyncGenerator() {} }[handlerName];
-if (mode === 'work') await ottla.work(name, handler, { concurrency: Number(concurrency), signal: stop.signal });
+const conditions = { maxJobs: MAX_JOBS && Number(MAX_JOBS), stopWhenIdle: Boolean(STOP_WHEN_IDLE) };
+if (mode === 'work') await ottla.work(name, handler, { concurrency: Number(concurrency), ...conditions, signal: stop.signal });
 if (mode === 'consume') await ottla.consume(name, { group: name, sessionTimeoutMs, signal: stop.signal }, handler);
 if (mode === 'read') for await (const event of ottla.stream(name)) await handler(event);
 if (mode === 'publish') console.log(await publish(Number(concurrency)).then(() => 'stored', (error) => `failed ${error.code}`));

@@ -8,7 +8,7 @@
 // a producer and flushes. It then prints "stored", or "failed CODE", and returns without calling exit. SIGTERM cancels a publish of one.
 //
 // These variables are optional: TIMEOUT_MS is the deadline of a call, SESSION_TIMEOUT_MS is the session timeout of a consumer, and
-// TOKEN_PATH is a file that the client's token function reads.
+// TOKEN_PATH is a file that the client's token function reads. MAX_JOBS and STOP_WHEN_IDLE make a worker end by itself.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -20,30 +20,32 @@ import { startOttla, startProxy, until } from './harness.mjs';
 
 const clients = {
   Node: {
-    command: (...args) => ['node', 'contract-client.mjs', ...args],
+    command: (args) => ['node', 'contract-client.mjs', ...args],
     failureLog: /broken\s+at failInHandler/,
     unusableHandlers: ['generator', 'asyncGenerator'],
   },
   Python: {
-    command: (...args) => ['python3', 'contract_client.py', ...args],
+    command: (args) => ['python3', 'contract_client.py', ...args],
     failureLog: /in fail_in_handler.*broken/s,
     unusableHandlers: ['coroutine', 'wrapped_coroutine', 'generator', 'async_generator'],
   },
   asyncio: {
-    command: (...args) => ['python3', 'contract_async_client.py', ...args],
+    command: (args) => ['python3', 'contract_async_client.py', ...args],
     failureLog: /in fail_in_handler.*broken/s,
     unusableHandlers: ['generator', 'async_generator'],
   },
   Java: {
-    command: (...args) => ['java', '-XX:TieredStopAtLevel=1', '-cp', 'lib/*:classes', 'ContractClient', ...args],
+    command: (args) => ['java', '-XX:TieredStopAtLevel=1', '-cp', 'lib/*:classes', 'ContractClient', ...args],
     failureLog: /broken\s+at ContractClient.failInHandler/,
   },
   CLI: {
-    command(mode, name, handler, concurrency) {
+    command([mode, name, handler, concurrency], { MAX_JOBS, STOP_WHEN_IDLE }) {
       const program = handler === 'handle' ? ['sh', 'contract-command.sh'] : [handler];
       const produce = `ottla produce ${name} --compression none`;
       if (mode === 'publish') return ['sh', '-c', `printf '%04000d\\n' $(seq ${concurrency}) | ${produce} && echo stored`];
-      if (mode === 'work') return ['ottla', 'work', name, '--concurrency', concurrency, '--postpone', '1h', '--', ...program];
+      const options = ['--concurrency', concurrency, '--postpone', '1h'];
+      const conditions = [...(MAX_JOBS ? ['--max-jobs', MAX_JOBS] : []), ...(STOP_WHEN_IDLE ? ['--stop-when-idle'] : [])];
+      if (mode === 'work') return ['ottla', 'work', name, ...options, ...conditions, '--', ...program];
       return ['ottla', 'consume', name, '--follow', '--format', 'start %o 1\\n%v\\n', ...(mode === 'consume' ? ['--group', name] : [])];
     },
     failureLog: /exit code 3/,
@@ -120,7 +122,7 @@ class Fixture {
   }
 
   start(mode, handler = 'handle') {
-    const command = this.client.command(mode, this.name, handler, String(this.concurrency));
+    const command = this.client.command([mode, this.name, handler, String(this.concurrency)], this.variables);
     return new Program(this.t, command, { OTTLA_URL: this.proxy.url, ...this.variables });
   }
 
@@ -577,6 +579,57 @@ const cases = {
 
     assert.equal(await worker.exitCode, 1);
     await fixture.assertUntried(0, 1);
+  },
+
+  async 'max-jobs'(fixture) {
+    Object.assign(fixture, { concurrency: 4, variables: { MAX_JOBS: '6' } });
+    const worker = await fixture.startWorker(['fail', 'ok'], { retry_backoff_ms: 3_600_000 });
+    await fixture.awaitCounts({ accepted: 1, retrying: 1 });
+    await fixture.publish(Array(6).fill('ok'));
+
+    assert.equal(await worker.exitCode, 0);
+    assert.equal(worker.calls.length, 6);
+    assert.equal((await fixture.queue()).accepted, 5);
+    assert.doesNotMatch(fixture.proxy.requests.join(), /"postpone"/);
+    await fixture.assertUntried(6, 7);
+  },
+
+  async 'stop-when-idle'(fixture) {
+    // The idle queue ends the worker before the limit does.
+    Object.assign(fixture, { concurrency: 3, variables: { STOP_WHEN_IDLE: '1', MAX_JOBS: '100' } });
+    const worker = await fixture.startWorker(['postpone', 'fail', ...Array(10).fill('ok')]);
+
+    assert.equal(await worker.exitCode, 0);
+    const { accepted, dead, scheduled, in_flight } = await fixture.queue();
+    assert.deepEqual({ accepted, dead, scheduled, in_flight }, { accepted: 10, dead: 1, scheduled: 1, in_flight: 0 });
+  },
+
+  async 'idle-while-running'(fixture) {
+    Object.assign(fixture, { concurrency: 3, variables: { STOP_WHEN_IDLE: '1' } });
+    await fixture.createQueue([], { order: 'key' });
+    await fixture.server.request('/events', { topic: fixture.name, events: ['wait', 'ok'].map((value) => ({ key: 'a', value })) });
+    const worker = fixture.start('work');
+    await until(() => fixture.proxy.requests.filter((request) => request.includes('/take')).length >= 6);
+    await fixture.publish(['ok']);
+    await fixture.awaitCounts({ accepted: 1 });
+    worker.finishHandler();
+
+    assert.equal(await worker.exitCode, 0);
+    assert.deepEqual(worker.calls, ['0 1', '2 1', '1 1']);
+    assert.equal((await fixture.queue()).accepted, 3);
+  },
+
+  async 'unconfirmed-idle'(fixture) {
+    fixture.variables = { STOP_WHEN_IDLE: '1' };
+    const responses = [
+      Response.json({ lost: [], lease_ms: 30_000, idle: false, events: [] }),
+      Response.json({ code: 'no_leader', detail: 'An election is in progress.', retriable: true }, { status: 503 }),
+    ];
+    fixture.intercept = () => responses.shift();
+    const worker = await fixture.startWorker(['ok']);
+
+    assert.equal(await worker.exitCode, 0);
+    assert.equal((await fixture.queue()).accepted, 1);
   },
 
   async 'missing-queue'(fixture) {

@@ -16,6 +16,7 @@ options = {"timeout": int(os.environ.get("TIMEOUT_MS", 120_000)) / 1000}
 if "TOKEN_PATH" in os.environ:
     options["token"] = Path(os.environ["TOKEN_PATH"]).read_text
 session_timeout = int(os.environ.get("SESSION_TIMEOUT_MS", 45_000)) / 1000
+conditions = {"max_jobs": int(os.environ.get("MAX_JOBS", 0)) or None, "stop_when_idle": "STOP_WHEN_IDLE" in os.environ}
 ottla = Ottla(os.environ["OTTLA_URL"], **options)
 stop = threading.Event()
 
@@ -102,7 +103,7 @@ match mode:
         except OttlaError as error:
             print("failed", error.code)
     case "work":
-        ottla.work(name, handler, concurrency=int(concurrency), stop=stop)
+        ottla.work(name, handler, concurrency=int(concurrency), stop=stop, **conditions)
     case "consume":
         ottla.consume(name, handler, group=name, session_timeout=session_timeout, stop=stop)
     case "read":

@@ -22,6 +22,7 @@ from ._reader import ALL_KEYS, Page, TopicReader
 from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks, apply_manifest
 from ._runners import work_async
 from ._sender import PendingEvent, publish
+from ._stop_conditions import StopConditions
 from ._trace import Tracer
 from ._transaction import TransactionReceipt, prepare_transaction
 from ._transport import Request, Transport, is_anything
@@ -103,12 +104,15 @@ class AsyncOttla:
         handle: Callable[[AsyncJob], Awaitable[object]],
         *,
         concurrency: int = 1,
+        max_jobs: int | None = None,
+        stop_when_idle: bool = False,
         raw: bool = False,
         stop: asyncio.Event | None = None,
     ) -> None:
         """See `Ottla.work`. After `stop` is set, running handlers may finish. Cancelling this call cancels them, and uses no attempts."""
         require_callable(handle)
-        await work_async(QueueClient(self._transport, queue), handle, concurrency, raw, (stop or asyncio.Event()).is_set)
+        conditions = StopConditions(concurrency, max_jobs, stop_when_idle)
+        await work_async(QueueClient(self._transport, queue), handle, conditions, raw, (stop or asyncio.Event()).is_set)
 
     async def consume(
         self,

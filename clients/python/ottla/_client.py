@@ -22,6 +22,7 @@ from ._reader import ALL_KEYS, Page, TopicReader
 from ._resources import apply_manifest
 from ._runners import work_blocking
 from ._sender import PendingEvent, publish
+from ._stop_conditions import StopConditions
 from ._trace import Tracer, use_trace_context
 from ._transaction import TransactionReceipt, prepare_transaction
 from ._transport import Request, Transport, is_anything
@@ -206,7 +207,15 @@ class Ottla:
         _process_pages(transformer, process)
 
     def work(
-        self, queue: str, handle: Callable[[Job], object], *, concurrency: int = 1, raw: bool = False, stop: threading.Event | None = None
+        self,
+        queue: str,
+        handle: Callable[[Job], object],
+        *,
+        concurrency: int = 1,
+        max_jobs: int | None = None,
+        stop_when_idle: bool = False,
+        raw: bool = False,
+        stop: threading.Event | None = None,
     ) -> None:
         """Processes the events of a queue, until `stop` is set. A lease is renewed while its handler runs. See docs/queues.md.
 
@@ -218,6 +227,8 @@ class Ottla:
             handle: With a concurrency of 1, it always runs on the calling thread, so the worker waits for it even after a time limit.
                 Otherwise it runs on other threads, and the worker replaces a thread at the time limit.
             concurrency: The number of events processed at the same time, 1 to 1000.
+            max_jobs: The number of jobs after which the call returns. Each delivery counts, whatever its outcome. Experimental.
+            stop_when_idle: Whether the call returns once no handler is running, and no job is due or the queue is paused. Experimental.
             raw: Whether values with a schema id are delivered as the stored bytes, instead of as JSON.
             stop: After it is set, no handler starts, and a failure of a running one uses no attempt.
 
@@ -225,7 +236,8 @@ class Ottla:
             OttlaError: On a non-retriable error, such as `queue_not_found`.
             TypeError: If the handler is a coroutine or generator function.
         """
-        work_blocking(QueueClient(self._transport, queue), handle, concurrency, raw, (stop or threading.Event()).is_set)
+        conditions = StopConditions(concurrency, max_jobs, stop_when_idle)
+        work_blocking(QueueClient(self._transport, queue), handle, conditions, raw, (stop or threading.Event()).is_set)
 
     def stream(
         self,

@@ -16,6 +16,7 @@ from ._job import AsyncJob, Job
 from ._lease import Lease, QueueClient
 from ._loop import IoTask, call_soon_if_open, run_async
 from ._process import current_process
+from ._stop_conditions import StopConditions
 from ._threads import start_thread
 from ._worker import Attempt, Worker
 
@@ -73,16 +74,16 @@ class _HandlerThreads:
 
 
 def work_blocking(
-    client: QueueClient, handle: Callable[[Job], object], concurrency: int, raw: bool, is_stopped: Callable[[], bool]
+    client: QueueClient, handle: Callable[[Job], object], conditions: StopConditions, raw: bool, is_stopped: Callable[[], bool]
 ) -> None:
     """See `Ottla.work`."""
     # The attempts for the calling thread, and finally the worker's task.
     inbox: queue.SimpleQueue[Attempt | asyncio.Task[None]] = queue.SimpleQueue()
     threads = _HandlerThreads(handle)
-    if concurrency == 1:
-        worker = Worker(client, inbox.put, concurrency, raw, is_stopped, has_fixed_thread=True)
+    if conditions.loops == 1:
+        worker = Worker(client, inbox.put, conditions, raw, is_stopped, has_fixed_thread=True)
     else:
-        worker = Worker(client, threads.start, concurrency, raw, is_stopped)
+        worker = Worker(client, threads.start, conditions, raw, is_stopped)
     ended: list[asyncio.Task[None]] = []
 
     def on_done(task: asyncio.Task[None]) -> None:
@@ -107,7 +108,11 @@ def work_blocking(
 
 
 async def work_async(
-    client: QueueClient, handle: Callable[[AsyncJob], Awaitable[object]], concurrency: int, raw: bool, is_stopped: Callable[[], bool]
+    client: QueueClient,
+    handle: Callable[[AsyncJob], Awaitable[object]],
+    conditions: StopConditions,
+    raw: bool,
+    is_stopped: Callable[[], bool],
 ) -> None:
     """See `AsyncOttla.work`."""
     owner = current_process()
@@ -142,7 +147,7 @@ async def work_async(
         attempt.lease.on_lost = partial(call_soon_if_open, loop, partial(cancel, attempt))
         loop.call_soon_threadsafe(create_task, attempt)
 
-    worker = Worker(client, start, concurrency, raw, is_stopped)
+    worker = Worker(client, start, conditions, raw, is_stopped)
     ended = run_async(worker.run())
     try:
         await asyncio.wait([ended])

@@ -9,6 +9,7 @@ from typing import Any
 
 from ._errors import OttlaError
 from ._lease import Lease, QueueClient
+from ._stop_conditions import StopConditions
 from ._transport import Call
 
 # Short, because the response reports lost leases, and other loops may be waiting for it.
@@ -16,6 +17,9 @@ _ACCEPTING_POLL_SECONDS = 2
 
 # Below the deadline of a stop, so that only an unanswered poll is aborted.
 _IDLE_POLL_SECONDS = 7
+
+# For a worker that stops when idle. It ends within two such polls.
+_SHORT_POLL_SECONDS = 0.5
 
 # The request that ends the polls is repeated, because it may overtake one.
 _END_POLLS_INTERVAL_SECONDS = 0.25
@@ -47,8 +51,9 @@ class TakeCombiner:
     Loops that finish events of the same partition at about the same time share a request, which the server applies as one Raft entry.
     """
 
-    def __init__(self, queue: QueueClient, raw: bool, is_stopping: Callable[[], bool]) -> None:
+    def __init__(self, queue: QueueClient, conditions: StopConditions, raw: bool, is_stopping: Callable[[], bool]) -> None:
         self._queue = queue
+        self._conditions = conditions
         self._raw = raw
         # Keeps the server from giving an idle loop the event of another loop whose lease has expired in an outage.
         self._worker = str(uuid.uuid4())
@@ -106,8 +111,11 @@ class TakeCombiner:
         """Retries have the same id, so they get the events of a lost response."""
         if self._is_stopping():
             return None
-        wait = _ACCEPTING_POLL_SECONDS if finished else _IDLE_POLL_SECONDS
-        fields: dict[str, object] = {"id": str(uuid.uuid4()), "worker": self._worker, "wait_ms": wait * 1000}
+        long_poll = _ACCEPTING_POLL_SECONDS if finished else _IDLE_POLL_SECONDS
+        wait = _SHORT_POLL_SECONDS if self._conditions.stops_when_idle else long_poll
+        fields: dict[str, object] = {"id": str(uuid.uuid4()), "worker": self._worker, "wait_ms": round(wait * 1000)}
+        if self._conditions.should_check_idle():
+            fields["check_idle"] = True
         if self._raw:
             fields["raw"] = True
         if finished:

@@ -5,6 +5,7 @@ import math
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from typing import Any
 
 from ._errors import OttlaError
 from ._handler import UnusableHandler, reason_of
@@ -12,12 +13,12 @@ from ._job import Postpone, Rejected, RetryLater
 from ._lease import Lease, QueueClient
 from ._log import warn
 from ._loop import STOP_SECONDS, io_loop, until_stopped
+from ._stop_conditions import StopConditions
 from ._takes import Partition, TakeCombiner, partition_of
 from ._transport import Call
 
 # How soon a loop notices that a renewal has shortened the time limit.
 _DEADLINE_CHECK_SECONDS = 1
-_MAX_CONCURRENCY = 1000
 
 
 class Attempt:
@@ -53,16 +54,15 @@ class Worker:
         self,
         queue: QueueClient,
         start: Callable[[Attempt], None],
-        concurrency: int,
+        conditions: StopConditions,
         raw: bool,
         is_stopped: Callable[[], bool],
         has_fixed_thread: bool = False,
     ) -> None:
-        if not 1 <= concurrency <= _MAX_CONCURRENCY:
-            raise ValueError(f"The concurrency must be from 1 to {_MAX_CONCURRENCY}, not {concurrency}.")
         self.queue = queue
         self.start = start
-        self.takes = TakeCombiner(queue, raw, self.is_stopping)
+        self.conditions = conditions
+        self.takes = TakeCombiner(queue, conditions, raw, self.is_stopping)
         self.is_stopped = is_stopped
         self.has_fixed_thread = has_fixed_thread
         #: Whether `run` is about to end. The application's `stop` cannot record that, because other workers may share it.
@@ -70,7 +70,7 @@ class Worker:
         #: The first error that has stopped the worker. The caller of `run` raises it.
         self.error: BaseException | None = None
         self._attempts: set[Attempt] = set()
-        self._loops = [_WorkerLoop(self) for _ in range(concurrency)]
+        self._loops = [_WorkerLoop(self) for _ in range(conditions.loops)]
 
     def is_stopping(self) -> bool:
         """Thread-safe."""
@@ -124,19 +124,33 @@ class _WorkerLoop:
         self._finished: Lease | None = None
 
     async def run(self) -> None:
+        conditions = self._worker.conditions
         try:
             previous: Partition | None = None
-            while response := await self._worker.takes.take(previous, self._finished):
-                previous = self._finished = None
-                for event in response["events"]:
-                    previous = partition_of(event)
-                    lease = Lease(self._queue, event, response["lease_ms"] / 1000)
-                    lease.update_time_limit(response)
-                    await self._process(lease)
+            while conditions.try_begin_search() and (response := await self._await_job(previous)):
+                conditions.on_job()
+                event = response["events"][0]
+                previous = partition_of(event)
+                lease = Lease(self._queue, event, response["lease_ms"] / 1000)
+                lease.update_time_limit(response)
+                await self._process(lease)
         except Exception as error:
             self._worker.fail(error)
         if self._finished:
             await self._acknowledge(self._finished, "accept")
+        conditions.on_loop_ended()
+
+    async def _await_job(self, previous: Partition | None) -> Any:
+        """Polls until a response has an event. Returns None if the worker stops first."""
+        while response := await self._worker.takes.take(previous, self._finished):
+            previous = self._finished = None
+            if response["events"]:
+                return response
+            if response.get("idle"):
+                self._worker.exiting = True
+            else:
+                await self._worker.conditions.on_empty_poll()
+        return None
 
     async def _process(self, lease: Lease) -> None:
         if self._worker.is_stopping():

@@ -78,6 +78,23 @@ public final class WorkCommand extends ServerCommand {
   private int concurrency = 1;
 
   @Option(
+      names = "--max-jobs",
+      paramLabel = "N",
+      description = {
+        "Exit after this many jobs. Each delivery counts, whatever its outcome.",
+        "Stability: experimental."
+      })
+  private long maxJobs = Long.MAX_VALUE;
+
+  @Option(
+      names = "--stop-when-idle",
+      description = {
+        "Exit once no command is running, and no job is due or the queue is paused.",
+        "Stability: experimental."
+      })
+  private boolean stopsWhenIdle;
+
+  @Option(
       names = "--postpone",
       paramLabel = "DURATION",
       converter = QuantityConverter.Millis.class,
@@ -105,11 +122,19 @@ public final class WorkCommand extends ServerCommand {
     if (concurrency < 1 || concurrency > 1000) {
       throw CommandFailure.usage("--concurrency must be from 1 to 1000");
     }
+    if (maxJobs < 1) {
+      throw CommandFailure.usage("--max-jobs must be positive");
+    }
     if (postponeMs != null && (postponeMs < 1 || postponeMs > MAX_POSTPONE_MS)) {
       throw CommandFailure.usage("--postpone must be from 1ms to 30d");
     }
     OttlaWorker worker =
-        OttlaWorker.of(server(), queue).cluster(cluster.name()).concurrency(concurrency).raw(raw);
+        OttlaWorker.of(server(), queue)
+            .cluster(cluster.name())
+            .concurrency(concurrency)
+            .maxJobs(maxJobs)
+            .stopWhenIdle(stopsWhenIdle)
+            .raw(raw);
     console().onStopSignals(() -> stop(worker), () -> killCommands(worker));
     worker.onWarning(this::printWarning).run(job -> handle(worker, job));
     if (fatalError != null) {

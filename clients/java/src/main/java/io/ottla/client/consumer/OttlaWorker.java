@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.OttlaException;
 import io.ottla.client.ServerAddress;
 import io.ottla.client.Stable;
@@ -37,6 +38,8 @@ public final class OttlaWorker implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private @Nullable String cluster;
   private int concurrency = 1;
+  private long maxJobs = Long.MAX_VALUE;
+  private boolean stopsWhenIdle;
   private boolean raw;
   private Duration stopTimeout = Retries.STOP_TIMEOUT;
   private BiConsumer<String, @Nullable Throwable> warnings =
@@ -183,6 +186,34 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   /**
+   * Makes {@link #run} return after a number of jobs. Each delivery counts, whatever its outcome.
+   *
+   * @param count at least 1; unlimited by default
+   * @return this worker
+   */
+  @Experimental
+  public OttlaWorker maxJobs(long count) {
+    if (count < 1) {
+      throw new IllegalArgumentException("maxJobs must be at least 1, not " + count);
+    }
+    maxJobs = count;
+    return this;
+  }
+
+  /**
+   * Sets whether {@link #run} returns once no handler is running, and the server confirms that no
+   * job is due or that the queue is paused.
+   *
+   * @param stops false by default
+   * @return this worker
+   */
+  @Experimental
+  public OttlaWorker stopWhenIdle(boolean stops) {
+    stopsWhenIdle = stops;
+    return this;
+  }
+
+  /**
    * Sets whether values with a schema id are delivered as stored, instead of as JSON.
    *
    * @param isRaw false by default
@@ -213,9 +244,10 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   /**
-   * Processes events, blocking until the worker is closed and all handlers have returned. The
-   * remaining requests then have eight seconds. An interrupt closes the worker and is passed on to
-   * the running handlers. Their events go back to the queue, even if they then return normally.
+   * Processes events, blocking until the worker is closed or ends by itself, and all handlers have
+   * returned. The remaining requests then have eight seconds. An interrupt closes the worker and is
+   * passed on to the running handlers. Their events go back to the queue, even if they then return
+   * normally.
    *
    * @param handler called on the worker's threads
    * @throws OttlaException on a non-retriable error, or if the calling thread is interrupted
@@ -229,10 +261,11 @@ public final class OttlaWorker implements AutoCloseable {
     executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
       var client = new QueueClient(transport, cluster, queue, raw, warnings);
-      var takes = new TakeCombiner(client, closed);
+      var conditions = new StopConditions(concurrency, maxJobs, stopsWhenIdle);
+      var takes = new TakeCombiner(client, conditions, closed);
       List<WorkerLoop> loops = new ArrayList<>();
       for (int i = 0; i < concurrency; i++) {
-        loops.add(new WorkerLoop(client, takes, executor, handler, closed));
+        loops.add(new WorkerLoop(client, takes, conditions, executor, handler, closed));
       }
       runAll(loops, takes, executor, transport);
     } finally {
@@ -248,9 +281,10 @@ public final class OttlaWorker implements AutoCloseable {
       Transport transport) {
     CompletableFuture<Void> ended =
         CompletableFuture.allOf(
-            loops.stream()
-                .map(loop -> CompletableFuture.runAsync(loop, executor))
-                .toArray(CompletableFuture<?>[]::new));
+                loops.stream()
+                    .map(loop -> CompletableFuture.runAsync(loop, executor))
+                    .toArray(CompletableFuture<?>[]::new))
+            .whenComplete((result, thrown) -> close());
     executor.execute(() -> endPollsOnceClosed(takes));
     InterruptedException interrupt = awaitHandlers(loops);
     var unused = executor.schedule(transport::abort, stopTimeout.toNanos(), TimeUnit.NANOSECONDS);

@@ -32,6 +32,9 @@ final class TakeCombiner {
   /** Below the deadline of a stop, so that only an unanswered poll is aborted. */
   private static final int IDLE_POLL_MS = 7000;
 
+  /** For a worker that stops when idle. It ends within two such polls. */
+  private static final int SHORT_POLL_MS = 500;
+
   /** How often {@link #endPolls} is called. It may overtake a poll. */
   static final long END_POLLS_INTERVAL_MS = 250;
 
@@ -45,6 +48,7 @@ final class TakeCombiner {
   private final String worker = UUID.randomUUID().toString();
 
   private final QueueClient queue;
+  private final StopConditions conditions;
   private final CountDownLatch closed;
   private final AtomicInteger runningPolls = new AtomicInteger();
 
@@ -71,13 +75,14 @@ final class TakeCombiner {
     final CompletableFuture<@Nullable List<Delivery>> deliveries = new CompletableFuture<>();
   }
 
-  TakeCombiner(QueueClient queue, CountDownLatch closed) {
+  TakeCombiner(QueueClient queue, StopConditions conditions, CountDownLatch closed) {
     this.queue = queue;
+    this.conditions = conditions;
     this.closed = closed;
   }
 
   /**
-   * Polls once for a loop's next event.
+   * Polls once for a loop's next event. Closes the worker if the server reports an idle queue.
    *
    * @param previous the event that the loop's last poll returned, if any
    * @param accepts whether to accept that event
@@ -154,12 +159,14 @@ final class TakeCombiner {
 
   private Request takeRequest(String id, List<Lease> finished) {
     boolean isShared = finished.size() > 1;
-    int waitMs = finished.isEmpty() ? IDLE_POLL_MS : ACCEPTING_POLL_MS;
+    int longPollMs = finished.isEmpty() ? IDLE_POLL_MS : ACCEPTING_POLL_MS;
+    int waitMs = conditions.stopsWhenIdle() ? SHORT_POLL_MS : longPollMs;
     return queue
         .request("take")
         .field("id", id)
         .field("worker", worker)
         .field("wait_ms", waitMs)
+        .field("check_idle", conditions.shouldCheckIdle() ? true : null)
         .field("raw", queue.raw() ? true : null)
         .field("max_events", isShared ? finished.size() : null)
         .field("concurrent", isShared ? true : null)
@@ -178,6 +185,9 @@ final class TakeCombiner {
         PageParser.Parsed response = queue.send(request);
         List<String> lost = response.otherFields().texts("lost");
         finished.stream().filter(lease -> lost.contains(lease.token())).forEach(Lease::markLost);
+        if (response.otherFields().isTrue("idle")) {
+          closed.countDown();
+        }
         return deliveriesOf(response);
       } catch (OttlaException e) {
         if (e.code().equals("closed")) {

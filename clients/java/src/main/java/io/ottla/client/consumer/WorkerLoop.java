@@ -23,6 +23,7 @@ final class WorkerLoop implements Runnable {
 
   private final QueueClient queue;
   private final TakeCombiner takes;
+  private final StopConditions conditions;
   private final ScheduledExecutorService timer;
   private final OttlaWorker.JobHandler handler;
   private final CountDownLatch closed;
@@ -48,11 +49,13 @@ final class WorkerLoop implements Runnable {
   WorkerLoop(
       QueueClient queue,
       TakeCombiner takes,
+      StopConditions conditions,
       ScheduledExecutorService timer,
       OttlaWorker.JobHandler handler,
       CountDownLatch closed) {
     this.queue = queue;
     this.takes = takes;
+    this.conditions = conditions;
     this.timer = timer;
     this.handler = handler;
     this.closed = closed;
@@ -61,21 +64,37 @@ final class WorkerLoop implements Runnable {
   @Override
   public void run() {
     try {
-      List<Delivery> taken = takes.take(null, false);
-      while (taken != null) {
-        finished = null;
-        Delivery delivery = taken.isEmpty() ? null : taken.get(0);
-        if (delivery != null) {
-          process(delivery);
-        }
-        taken = takes.take(delivery, finished != null);
+      Delivery delivery = null;
+      while (conditions.tryBeginSearch() && (delivery = awaitJob(delivery)) != null) {
+        conditions.onJob();
+        process(delivery);
       }
-    } finally {
+    } catch (RuntimeException | Error e) {
       closed.countDown();
-      if (finished != null) {
-        acknowledge(finished, Outcome.ACCEPT);
+      throw e;
+    } finally {
+      try {
+        if (finished != null) {
+          acknowledge(finished, Outcome.ACCEPT);
+        }
+      } finally {
+        conditions.onLoopEnded();
       }
     }
+  }
+
+  /** Polls until there is an event. Returns null if the worker is closed first. */
+  private @Nullable Delivery awaitJob(@Nullable Delivery previous) {
+    List<Delivery> taken = takes.take(previous, finished != null);
+    while (taken != null) {
+      finished = null;
+      if (!taken.isEmpty()) {
+        return taken.get(0);
+      }
+      conditions.onEmptyPoll();
+      taken = takes.take(null, false);
+    }
+    return null;
   }
 
   /** Interrupts a running handler, but never a request. The worker must already be closed. */
