@@ -87,6 +87,9 @@ public final class Main implements Callable<Integer> {
     }
     int exitCode = server.run();
     Logging.shutDown();
+    if (exitCode == 0) {
+      ClassArchive.saveIfRequested();
+    }
     return exitCode;
   }
 }
