@@ -138,7 +138,7 @@ class PackageDependenciesTest {
                   "consumer.kafka",
                   "queue",
                   "transaction",
-                  "webhook",
+                  "webhook schedule",
                   "search",
                   "admin",
                   "monitoring"),
@@ -154,7 +154,7 @@ class PackageDependenciesTest {
                   "handler.event handler.upload",
                   "handler",
                   "handler.queue handler.backup handler.page handler.console",
-                  "handler.webhook",
+                  "handler.webhook handler.schedule",
                   "handler.registry",
                   "handler.manifest",
                   "handler.audit",
@@ -300,8 +300,8 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
-    "com.github.benmanes, platform.memory security state.datagroup state.producer state.transaction"
-        + " content cluster.api cluster.maintenance.scan service"
+    "com.github.benmanes, platform.memory security state.datagroup state.metadata state.producer"
+        + " state.transaction content cluster.api cluster.maintenance.scan service"
         + " storage.record storage.segment",
     "com.github.luben, storage.record http",
     "com.google.protobuf, content.schema",

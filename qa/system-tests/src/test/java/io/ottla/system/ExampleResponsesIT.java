@@ -56,6 +56,7 @@ class ExampleResponsesIT {
           "deleteQueue",
           "deleteWebhook",
           "deleteIncomingWebhook",
+          "deleteSchedule",
           "deleteSchemaVersion",
           "deleteSubject",
           "deleteConsumer",

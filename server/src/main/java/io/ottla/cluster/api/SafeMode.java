@@ -19,8 +19,8 @@ public record SafeMode(boolean isLocal, Supplier<List<Integer>> nodes) {
   public static final SafeMode OFF = new SafeMode(false, List::of);
 
   private static final String CONSEQUENCES =
-      "publishing, reading, deliveries, queue scans, compaction, erasure, scrubbing, offloading and"
-          + " the backup are suspended until a restart without safe_mode";
+      "publishing, reading, deliveries, schedules, queue scans, compaction, erasure, scrubbing,"
+          + " offloading and the backup are suspended until a restart without safe_mode";
 
   /** What a server in safe mode says in its log, status and errors. */
   public static final String MESSAGE = "this server is in safe mode: " + CONSEQUENCES;

@@ -5,6 +5,8 @@ import static java.util.stream.Collectors.joining;
 import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.json.IsoTime;
+import io.ottla.http.json.Json;
+import io.ottla.http.json.JsonScanner.ScanResult;
 import io.ottla.http.json.JsonTree;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.json.Utf8;
@@ -173,6 +175,29 @@ public final class Fields {
       case QueryText(String text) -> Optional.of(text);
       default -> throw invalid(name, "must be a string");
     };
+  }
+
+  /**
+   * Returns the text of a {@linkplain KnownFields#withJsonField JSON field}, or empty if it is
+   * absent or null. An untyped value is itself the text.
+   */
+  public Optional<String> json(String name) {
+    String text =
+        switch (values.get(name)) {
+          case null -> "null";
+          case JsonTree.JsonText(String json) -> json;
+          case QueryText(String json) -> json.strip();
+          default -> "";
+        };
+    if (text.equals("null")) {
+      return Optional.empty();
+    }
+    byte[] bytes = Utf8.encode(text, name);
+    ScanResult scan = Json.scanEmbeddable(bytes, 0, bytes.length);
+    if (scan == ScanResult.NOT_JSON || scan == ScanResult.UNPAIRED_SURROGATE) {
+      throw invalid(name, "must be JSON; in a manifest, quote it, as in '{\"report\": 1}'");
+    }
+    return Optional.of(text);
   }
 
   /**

@@ -4,6 +4,7 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,6 +44,11 @@ public final class JsonTree {
    */
   public record NumberLiteral(String text, boolean isInteger) {}
 
+  /**
+   * The verbatim value, other than null, of a {@linkplain KnownFields#withJsonField JSON field}.
+   */
+  public record JsonText(String text) {}
+
   /** A placeholder for an object or array in a position where it is not allowed. */
   record Nested() {}
 
@@ -78,7 +84,7 @@ public final class JsonTree {
         throw new ServiceException(ErrorCode.INVALID_REQUEST, "The body must be a JSON object.");
       }
       Map<String, @Nullable Object> members =
-          new JsonTree(parser, knownFields, memory).readFields();
+          new JsonTree(parser, knownFields, memory).readFields(body, from);
       if (parser.nextToken() != null) {
         throw new ServiceException(
             ErrorCode.INVALID_REQUEST, "Unexpected content after the JSON object.");
@@ -89,7 +95,7 @@ public final class JsonTree {
     }
   }
 
-  private Map<String, @Nullable Object> readFields() {
+  private Map<String, @Nullable Object> readFields(byte[] body, int fromBytes) {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
@@ -98,6 +104,10 @@ public final class JsonTree {
       }
       if (fields.containsKey(name)) {
         throw KnownFields.duplicateField(name);
+      }
+      if (knownFields.isJsonField(name)) {
+        fields.put(name, readJsonText(body, fromBytes));
+        continue;
       }
       fields.put(
           name,
@@ -108,6 +118,17 @@ public final class JsonTree {
           });
     }
     return fields;
+  }
+
+  private @Nullable JsonText readJsonText(byte[] body, int fromBytes) {
+    if (parser.nextToken() == JsonToken.VALUE_NULL) {
+      return null;
+    }
+    int start = (int) parser.currentTokenLocation().getByteOffset();
+    parser.skipChildren();
+    parser.finishToken();
+    int length = (int) parser.currentLocation().getByteOffset() - start;
+    return new JsonText(new String(body, fromBytes + start, length, StandardCharsets.UTF_8));
   }
 
   private List<@Nullable Object> readArray(String arrayName) {

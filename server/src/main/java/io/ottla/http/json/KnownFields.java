@@ -21,11 +21,16 @@ public final class KnownFields {
   /** The allowed field that each commonly guessed name stands for. */
   private final Map<String, String> synonyms;
 
+  /** The allowed fields that hold any JSON value, which is kept as text. */
+  private final Set<String> jsonFields;
+
   private KnownFields(
       Set<String> names,
       Map<String, String> fieldHints,
       String generalHint,
-      Map<String, String> synonyms) {
+      Map<String, String> synonyms,
+      Set<String> jsonFields) {
+    this.jsonFields = jsonFields;
     this.names = names;
     this.synonyms = synonyms;
     this.fieldHints = fieldHints;
@@ -34,14 +39,14 @@ public final class KnownFields {
 
   /** Returns an instance that allows the given names and has no hints. */
   public static KnownFields of(Set<String> names) {
-    return new KnownFields(Set.copyOf(names), Map.of(), "", Map.of());
+    return new KnownFields(Set.copyOf(names), Map.of(), "", Map.of(), Set.of());
   }
 
   /** Returns a copy that also allows {@code extraNames}. */
   public KnownFields and(Set<String> extraNames) {
     Set<String> union = new TreeSet<>(names);
     union.addAll(extraNames);
-    return new KnownFields(Set.copyOf(union), fieldHints, generalHint, synonyms);
+    return new KnownFields(Set.copyOf(union), fieldHints, generalHint, synonyms, jsonFields);
   }
 
   /**
@@ -53,19 +58,29 @@ public final class KnownFields {
   public KnownFields withFieldHint(String name, String fieldHint) {
     Map<String, String> hints = new HashMap<>(fieldHints);
     hints.put(name, fieldHint);
-    return new KnownFields(names, Map.copyOf(hints), generalHint, synonyms);
+    return new KnownFields(names, Map.copyOf(hints), generalHint, synonyms, jsonFields);
   }
 
   /** Returns a copy that appends a sentence to the error message for unknown fields. */
   public KnownFields withGeneralHint(String sentence) {
-    return new KnownFields(names, fieldHints, " " + sentence, synonyms);
+    return new KnownFields(names, fieldHints, " " + sentence, synonyms, jsonFields);
   }
 
   /** Returns a copy that suggests {@code name} for each of the guesses. They remain errors. */
   public KnownFields withSynonyms(String name, Set<String> guesses) {
     Map<String, String> all = new HashMap<>(synonyms);
     guesses.forEach(guess -> all.put(guess, name));
-    return new KnownFields(names, fieldHints, generalHint, Map.copyOf(all));
+    return new KnownFields(names, fieldHints, generalHint, Map.copyOf(all), jsonFields);
+  }
+
+  /** Returns a copy that also allows a field with any JSON value; see {@link JsonTree.JsonText}. */
+  public KnownFields withJsonField(String name) {
+    return new KnownFields(
+        and(Set.of(name)).names, fieldHints, generalHint, synonyms, Set.of(name));
+  }
+
+  boolean isJsonField(String name) {
+    return jsonFields.contains(name);
   }
 
   public boolean contains(String name) {

@@ -33,6 +33,7 @@ import io.ottla.http.handler.queue.QueueEventRoutes;
 import io.ottla.http.handler.queue.QueueKeyRoutes;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.registry.RegistryRoutes;
+import io.ottla.http.handler.schedule.ScheduleRoutes;
 import io.ottla.http.handler.webhook.WebhookRoutes;
 import io.ottla.http.handler.webhook.incoming.IncomingWebhookRoutes;
 import io.ottla.http.routing.Route;
@@ -105,6 +106,7 @@ final class Routes {
     routes.addAll(new JobRoutes(services).routes());
     routes.addAll(new WebhookRoutes(services).routes());
     routes.addAll(new IncomingWebhookRoutes(services).routes());
+    routes.addAll(new ScheduleRoutes(services).routes());
     routes.addAll(new RegistryRoutes(services).routes());
     routes.addAll(new ManifestRoutes(services).routes());
     routes.addAll(new HistoryRoutes(services).routes());

@@ -29,6 +29,7 @@ final class SafeModeRoutes {
           "POST /queue/{name}/backfill",
           "POST /webhook/{name}/resend",
           "POST /webhook/{name}/test",
+          "POST /schedule/{name}/run",
           "GET /cluster/{name}/check",
           "POST /cluster/{name}/backup",
           "POST /restore");

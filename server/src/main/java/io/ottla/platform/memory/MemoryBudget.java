@@ -216,6 +216,14 @@ public record MemoryBudget(
   }
 
   /**
+   * Returns the memory for schedules. It is part of the headroom, and two fifths of the memory for
+   * requests, which is 4% of the heap, but at most 64 MiB.
+   */
+  public long scheduleBytes() {
+    return Math.min(requestBytes / 5 * 2, 64L << 20);
+  }
+
+  /**
    * Returns the maximum number of unfinished handshakes on the peer port, each of which occupies up
    * to 64 KiB. They use the headroom, and at most a quarter as much memory as requests.
    */

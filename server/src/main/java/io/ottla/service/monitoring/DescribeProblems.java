@@ -6,6 +6,7 @@ import io.ottla.cluster.node.membership.Nodes;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.OfflineCluster.OfflineState;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.admin.backup.Backups;
 import io.ottla.service.monitoring.HealthProblem.Resource;
 import io.ottla.service.monitoring.HealthProblem.ResourceType;
@@ -13,10 +14,13 @@ import io.ottla.service.monitoring.NodeChecks.GroupDelay;
 import io.ottla.service.monitoring.NodeChecks.NodeReport;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
+import io.ottla.service.schedule.Schedules;
+import io.ottla.service.schedule.Schedules.ScheduleRef;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.service.webhook.incoming.RequestStatistics;
 import io.ottla.service.webhook.incoming.RequestSummary;
 import io.ottla.state.metadata.IncomingWebhook;
+import io.ottla.state.transaction.ScheduleProgress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -58,6 +62,7 @@ public final class DescribeProblems {
   private final Backups backups;
   private final Webhooks webhooks;
   private final RequestStatistics incomingRequests;
+  private final Schedules schedules;
 
   /**
    * The most urgent problems, in that order. Immutable.
@@ -77,7 +82,8 @@ public final class DescribeProblems {
       NodeChecks nodeChecks,
       Backups backups,
       Webhooks webhooks,
-      RequestStatistics incomingRequests) {
+      RequestStatistics incomingRequests,
+      Schedules schedules) {
     this.deployment = deployment;
     this.resolver = resolver;
     this.authorization = resolver.authorization();
@@ -85,6 +91,7 @@ public final class DescribeProblems {
     this.backups = backups;
     this.webhooks = webhooks;
     this.incomingRequests = incomingRequests;
+    this.schedules = schedules;
   }
 
   /**
@@ -218,6 +225,9 @@ public final class DescribeProblems {
     if (scope.covers(ResourceType.INCOMING_WEBHOOK, name)) {
       problems.addAll(incomingWebhookProblems(cluster));
     }
+    if (scope.covers(ResourceType.SCHEDULE, name)) {
+      problems.addAll(scheduleProblems(cluster, scope));
+    }
     if (scope.covers(ResourceType.QUEUE, name) || scope.covers(ResourceType.WEBHOOK, name)) {
       List<ServedQueue> queues =
           new Queues(resolver)
@@ -255,6 +265,34 @@ public final class DescribeProblems {
       problems.add(HealthProblem.notChecked(cluster.name(), "consumer groups"));
     }
     return problems;
+  }
+
+  private List<HealthProblem> scheduleProblems(Cluster cluster, ProblemScope scope) {
+    List<ScheduleRef> selected =
+        schedules.list(cluster).stream().filter(ref -> scope.includes(resourceOf(ref))).toList();
+    if (!selected.isEmpty() && cluster.dataGroup(ScheduleProgress.GROUP).leader().isEmpty()) {
+      return List.of(HealthProblem.notChecked(cluster.name(), "schedules"));
+    }
+    try {
+      return schedules.describe(selected).stream()
+          .filter(status -> status.error().isPresent())
+          .map(
+              status ->
+                  HealthProblem.of(
+                          ProblemKind.SCHEDULE_FAILING,
+                          resourceOf(status.ref()),
+                          "Schedule \"%s\" cannot publish."
+                              .formatted(status.ref().schedule().name()))
+                      .withSince(status.dueSince())
+                      .withCommandOnResource("schedule describe"))
+          .toList();
+    } catch (ServiceException e) {
+      return List.of(HealthProblem.notChecked(cluster.name(), "schedules"));
+    }
+  }
+
+  private static Resource resourceOf(ScheduleRef ref) {
+    return Resource.of(ResourceType.SCHEDULE, ref.cluster().name(), ref.schedule().name());
   }
 
   private List<HealthProblem> incomingWebhookProblems(Cluster cluster) {

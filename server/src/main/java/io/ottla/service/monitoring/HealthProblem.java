@@ -48,7 +48,8 @@ public record HealthProblem(
     GROUP,
     QUEUE,
     WEBHOOK,
-    INCOMING_WEBHOOK
+    INCOMING_WEBHOOK,
+    SCHEDULE
   }
 
   /**

@@ -104,6 +104,11 @@ public enum ProblemKind {
       Severity.ERROR,
       "Deliveries keep failing, and none has succeeded in the last two minutes. Fix the cause of"
           + " their errors, and then run them."),
+  /** Since: the oldest time that is not published. */
+  SCHEDULE_FAILING(
+      Severity.ERROR,
+      "Its description has the error. The server keeps trying, and then publishes one event for all"
+          + " the times that were missed."),
   /** Since: the first report of the failure. */
   GROUP_BLOCKED(
       Severity.ERROR,

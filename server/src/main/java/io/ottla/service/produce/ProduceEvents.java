@@ -10,12 +10,14 @@ import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.result.ServiceResult;
+import io.ottla.security.authorization.Owner;
 import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
 import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import io.ottla.state.datagroup.CommandResult;
 import io.ottla.state.datagroup.CommandResult.Appended;
 import io.ottla.state.datagroup.CommandResult.SequenceExists;
 import io.ottla.state.datagroup.CommandResult.Unknown;
+import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.SchemaValidation;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken;
@@ -256,6 +258,22 @@ public final class ProduceEvents {
       marks[partition] = checksum.advance(marks[partition], i, partitioned.events().get(i));
     }
     return marks;
+  }
+
+  /**
+   * Validates an event by the given metadata, and returns it as its topic would store it. Checks no
+   * permission, and appends and records nothing.
+   */
+  public Event prepare(
+      ServingCluster cluster, ClusterView view, Topic topic, Event event, Owner owner) {
+    EventRules.validateTopic(topic);
+    EventRules.validateEvent(topic, event, Optional.empty(), cluster.clock());
+    return ValueValidator.prepareIn(view, new TopicRef(cluster, topic), owner, event);
+  }
+
+  /** Selects the partition for an event that {@link #prepare} has returned. */
+  public int partitionOf(Topic topic, Event event) {
+    return partitioner.partition(topic, event, Optional.empty(), 0);
   }
 
   /** Validates the events of a transaction and builds their batches, without appending them. */

@@ -11,6 +11,7 @@ import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
 import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -68,7 +69,8 @@ final class ValueValidator {
 
   private final TopicRef ref;
   private final Owner principal;
-  private final SchemaRejections rejections;
+  private final Supplier<ClusterView> latestView;
+  private final @Nullable SchemaRejections rejections;
   private final SchemaBudget budget;
   private SchemaRegistry registry;
   private SchemaValidation mode;
@@ -106,7 +108,17 @@ final class ValueValidator {
   }
 
   ValueValidator(TopicRef ref, Owner principal, SchemaRejections rejections, SchemaBudget budget) {
+    this(ref, ref.cluster()::view, principal, rejections, budget);
+  }
+
+  private ValueValidator(
+      TopicRef ref,
+      Supplier<ClusterView> latestView,
+      Owner principal,
+      @Nullable SchemaRejections rejections,
+      SchemaBudget budget) {
     this.ref = ref;
+    this.latestView = latestView;
     this.principal = principal;
     this.rejections = rejections;
     this.budget = budget;
@@ -116,7 +128,7 @@ final class ValueValidator {
 
   /** Adopts the latest local metadata, and returns whether it may have changed. */
   private boolean refresh() {
-    ClusterView latest = ref.cluster().view();
+    ClusterView latest = latestView.get();
     if (view.refersTo(latest)) {
       return false;
     }
@@ -194,6 +206,20 @@ final class ValueValidator {
     return new ValidPrefix<>(valid, skipped, failure.map(Failure::error));
   }
 
+  /**
+   * Validates and encodes one event by the given metadata, which the caller has confirmed or is
+   * planning. Records no rejection.
+   */
+  static Event prepareIn(ClusterView view, TopicRef ref, Owner principal, Event event) {
+    var validator = new ValueValidator(ref, () -> view, principal, null, new SchemaBudget());
+    var encoding = new EncodingBudget(MemoryReservation.unbounded());
+    Event prepared = event;
+    for (Part part : Part.values()) {
+      prepared = validator.preparePart(part, prepared, () -> true, encoding);
+    }
+    return prepared;
+  }
+
   private static boolean isCausedByEvent(ServiceError error) {
     return !error.code().retriable() && error.code() != ErrorCode.BATCH_TOO_LARGE;
   }
@@ -257,7 +283,7 @@ final class ValueValidator {
   }
 
   private void recordViolation(String protocol, ServiceError error) {
-    if (error.code() == ErrorCode.SCHEMA_VIOLATION) {
+    if (rejections != null && error.code() == ErrorCode.SCHEMA_VIOLATION) {
       rejections.record(ref, protocol, principal, error);
     }
   }

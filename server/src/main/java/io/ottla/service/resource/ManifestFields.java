@@ -4,6 +4,7 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
+import io.ottla.state.metadata.Schedule;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
 import io.ottla.state.metadata.Webhook;
@@ -129,6 +130,28 @@ public final class ManifestFields {
     return fields;
   }
 
+  public static Map<String, Object> all(Schedule schedule) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("cron", schedule.currentPeriod().cron());
+    fields.put("time_zone", schedule.currentPeriod().timeZone());
+    fields.put("topic", schedule.topic());
+    schedule.key().ifPresent(key -> fields.put("key", key));
+    fields.put("value", schedule.value().orElse("null"));
+    fields.put(HEADERS, schedule.headers());
+    fields.put("owner", schedule.owner().id());
+    fields.put("paused", schedule.paused());
+    return fields;
+  }
+
+  /** Like {@link #forCreation(Queue)}, for a schedule. */
+  public static Map<String, Object> forCreation(Schedule schedule) {
+    Map<String, Object> fields = all(schedule);
+    fields.remove("paused", false);
+    fields.remove(HEADERS, Map.of());
+    fields.remove("owner", Owner.ANONYMOUS.id());
+    return fields;
+  }
+
   /** Returns the fields that create an equal topic in any cluster. Each setting occurs once. */
   public static Map<String, Object> forCreation(int partitions, TopicConfig config) {
     Map<String, Object> defaults = all(partitions, TopicConfig.defaults(config.retentionHours()));
@@ -160,7 +183,8 @@ public final class ManifestFields {
 
   /** Returns whether a field, which may be nested, is confidential or too long to be displayed. */
   static boolean isHidden(String field) {
-    return Set.of(URL, SECRET, CA_CERTIFICATE).contains(field) || field.startsWith(HEADERS + ".");
+    return Set.of(URL, SECRET, CA_CERTIFICATE, "key", "value").contains(field)
+        || field.startsWith(HEADERS + ".");
   }
 
   /** Returns the name under which a setting in {@code configs} is reported. */

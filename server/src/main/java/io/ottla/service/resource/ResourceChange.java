@@ -2,6 +2,7 @@ package io.ottla.service.resource;
 
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Schedule;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.metadata.TopicSetting;
@@ -18,8 +19,8 @@ import java.util.stream.Stream;
  * The difference between two states of a resource. Contains no secrets, so it may be shown and
  * logged. Immutable.
  *
- * @param kind {@code schema}, {@code topic}, {@code queue}, {@code webhook} or {@code
- *     incoming_webhook}
+ * @param kind {@code schema}, {@code topic}, {@code queue}, {@code webhook}, {@code
+ *     incoming_webhook} or {@code schedule}
  * @param fields the fields that differ; empty if the resource is unchanged
  */
 public record ResourceChange(
@@ -72,6 +73,15 @@ public record ResourceChange(
         after.name(),
         before.isEmpty(),
         compare(oldFields, ManifestFields.all(after), Set.of()));
+  }
+
+  public static ResourceChange ofSchedule(Optional<Schedule> before, Schedule after) {
+    if (before.isEmpty()) {
+      return creation("schedule", after.name(), ManifestFields.forCreation(after));
+    }
+    List<FieldChange> fields =
+        compare(ManifestFields.all(before.get()), ManifestFields.all(after), Set.of());
+    return new ResourceChange("schedule", after.name(), false, fields);
   }
 
   private static Set<String> fieldsThatLoseData(TopicConfig before, TopicConfig after) {

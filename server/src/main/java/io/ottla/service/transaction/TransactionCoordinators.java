@@ -21,6 +21,7 @@ import io.ottla.state.transaction.TransactionalId;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -89,6 +90,11 @@ public final class TransactionCoordinators implements AutoCloseable {
    */
   TransactionCoordinator coordinatorFor(ServingCluster cluster, String name) {
     return coordinatorFor(cluster, GroupCoordinators.dataGroupOf(cluster, name));
+  }
+
+  /** Makes a local leader send its outbox now, instead of at the next tick. Does not block. */
+  public void startDelivery(ServingCluster cluster, DataGroup group) {
+    coordinatorFor(cluster, group).deliverOutbox(List.of(), System.nanoTime());
   }
 
   /**

@@ -26,17 +26,25 @@ import io.ottla.state.transaction.OpenTransactions;
 import io.ottla.state.transaction.OpenTransactions.FirstWrite;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.state.transaction.ScheduleProgress;
+import io.ottla.state.transaction.ScheduleProgress.Occurrence;
+import io.ottla.state.transaction.ScheduleProgress.ProgressSnapshot;
+import io.ottla.state.transaction.ScheduleProgress.PublishedEvent;
 import io.ottla.state.transaction.TransactionCodec;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionCommand.CommitScheduled;
 import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import io.ottla.state.transaction.TransactionCommand.ConfirmOpen;
 import io.ottla.state.transaction.TransactionCommand.DeleteIds;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
+import io.ottla.state.transaction.TransactionCommand.ForgetSchedules;
 import io.ottla.state.transaction.TransactionCommand.RecordLosses;
 import io.ottla.state.transaction.TransactionCommand.RecordRollbacks;
+import io.ottla.state.transaction.TransactionCommand.RecordScheduled;
+import io.ottla.state.transaction.TransactionCommand.ReportScheduled;
 import io.ottla.state.transaction.TransactionCommand.RequestConfirmation;
 import io.ottla.state.transaction.TransactionCommand.StageOffsets;
 import io.ottla.state.transaction.TransactionFences;
@@ -99,6 +107,7 @@ public final class DataGroupTransactions implements StateComponent {
   private final AppendFences appendFences;
   private final DataGroupReceipts receipts = new DataGroupReceipts();
   private final CommitHistory history = receipts.history();
+  private final ScheduleProgress schedules = new ScheduleProgress();
   private volatile boolean isUsed;
 
   /** The transaction section of a checkpoint. */
@@ -108,7 +117,8 @@ public final class DataGroupTransactions implements StateComponent {
       @JsonProperty("open_transactions") List<OpenTransaction> openTransactions,
       @JsonProperty("fences") FencesSnapshot fences,
       @JsonProperty("group_count_by_child") SortedMap<Integer, Integer> groupCountByChild,
-      @JsonProperty("sequences") ByteBuffer sequences) {}
+      @JsonProperty("sequences") ByteBuffer sequences,
+      @JsonProperty("schedules") ProgressSnapshot schedules) {}
 
   DataGroupTransactions(
       int group,
@@ -139,6 +149,10 @@ public final class DataGroupTransactions implements StateComponent {
   /** Returns the open Kafka transactions that have written to this group. */
   public OpenTransactions openTransactions() {
     return openTransactions;
+  }
+
+  public ScheduleProgress schedules() {
+    return schedules;
   }
 
   /** Returns whether the group has ever had a transaction or a split. */
@@ -198,6 +212,10 @@ public final class DataGroupTransactions implements StateComponent {
     CommandResult result = CommandResult.DONE;
     switch (TransactionCodec.read(command.payload(), TransactionCommand.class)) {
       case CommitTransaction commit -> result = commit(commit, entry);
+      case CommitScheduled commit -> result = commitScheduled(commit, entry);
+      case ReportScheduled report -> result = reportScheduled(report, entry);
+      case RecordScheduled recorded -> schedules.recordEvents(recorded.events());
+      case ForgetSchedules forget -> schedules.remove(forget.ids());
       case ApplyParts delivery -> result = applyParts(delivery, entry);
       case AcknowledgeParts ack -> outbox.acknowledge(ack.group(), ack.upTo());
       case ApplyStep step -> result = applyStep(step, entry);
@@ -265,6 +283,37 @@ public final class DataGroupTransactions implements StateComponent {
       }
     }
     return new CommandResult.TransactionOutcome(result);
+  }
+
+  private CommandResult commitScheduled(CommitScheduled command, Entry entry) throws IOException {
+    if (!schedules.canAdvance(command.epoch(), command.advances())) {
+      return new CommandResult.TransactionOutcome(TransactionResult.STALE_CURSOR);
+    }
+    CommandResult result =
+        commit(new CommitTransaction(Optional.empty(), List.of(command.part())), entry);
+    if (result.equals(new CommandResult.TransactionOutcome(DONE))) {
+      schedules.advance(command.advances());
+    }
+    return result;
+  }
+
+  /** After a split, the result makes this command follow its append to the child group. */
+  private CommandResult reportScheduled(ReportScheduled report, Entry entry) throws IOException {
+    PartitionReplica replica = stateMachine.find(report.topicId(), report.partition());
+    if (replica == null) {
+      return CommandResult.NO_SUCH_PARTITION;
+    }
+    long offset = replica.endOffset() - report.occurrences().size();
+    List<PublishedEvent> events = new ArrayList<>();
+    for (Occurrence occurrence : report.occurrences()) {
+      events.add(new PublishedEvent(occurrence, replica.topicName(), report.partition(), offset++));
+    }
+    ByteBuffer commands = encode(new RecordScheduled(events));
+    applyOrEnqueue(
+        new TransactionPart(
+            report.owner(), ScheduleProgress.GROUP, TransactionPart.ANY_GROUP_COUNT, commands),
+        entry);
+    return CommandResult.DONE;
   }
 
   private boolean hasReceipt(CommitTransaction commit) {
@@ -515,7 +564,8 @@ public final class DataGroupTransactions implements StateComponent {
             inherited,
             fences.snapshot(),
             new TreeMap<>(),
-            ByteBuffer.allocate(0)));
+            ByteBuffer.allocate(0),
+            ProgressSnapshot.EMPTY));
   }
 
   /**
@@ -534,7 +584,8 @@ public final class DataGroupTransactions implements StateComponent {
             openTransactions.all(),
             fences.snapshot(),
             new TreeMap<>(groupCountByChild),
-            producers.saveTransactionSequences());
+            producers.saveTransactionSequences(),
+            schedules.snapshot());
     return () -> TransactionCodec.write(snapshot);
   }
 
@@ -549,6 +600,7 @@ public final class DataGroupTransactions implements StateComponent {
       fences.restore(snapshot.fences());
       groupCountByChild.putAll(snapshot.groupCountByChild());
       producers.restoreTransactionSequences(snapshot.sequences());
+      schedules.restore(snapshot.schedules());
     }
   }
 

@@ -4,6 +4,7 @@ import io.ottla.state.limit.StateLimits;
 import io.ottla.state.schema.SchemaRegistry;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -24,6 +25,7 @@ public final class ClusterView {
               Optional.empty(),
               StateLimits.UNLIMITED,
               TreePMap.empty(),
+              ScheduleIndex.EMPTY,
               BackupWriters.NONE,
               BackupDamage.NONE,
               SchemaRegistry.EMPTY,
@@ -66,6 +68,7 @@ public final class ClusterView {
       Optional<ClusterIdentity> identity,
       StateLimits limits,
       TreePMap<String, IncomingWebhook> incomingWebhooks,
+      ScheduleIndex schedules,
       BackupWriters backupWriters,
       BackupDamage backupDamage,
       SchemaRegistry schemas,
@@ -163,14 +166,15 @@ public final class ClusterView {
   }
 
   /**
-   * Returns whether there is a user topic, a queue, a webhook, or a registered producer or
-   * consumer, or whether the schema registry has been used.
+   * Returns whether there is a user topic, a queue, a webhook, a schedule, or a registered producer
+   * or consumer, or whether the schema registry has been used.
    */
   public boolean hasUserObjects() {
     return !topics().stream().allMatch(Topic::internal)
         || !restoringTopics().isEmpty()
         || !queues().isEmpty()
         || !incomingWebhooks().isEmpty()
+        || !schedules().isEmpty()
         || schemas().revision() > 0
         || !producers().isEmpty()
         || !consumers().isEmpty();
@@ -384,7 +388,42 @@ public final class ClusterView {
             : settings.incomingWebhooks.minus(name);
     return with(
         new Settings(
-            identity(), limits(), updated, backupWriters(), backupDamage(), schemas(), erasures()));
+            identity(),
+            limits(),
+            updated,
+            settings.schedules,
+            backupWriters(),
+            backupDamage(),
+            schemas(),
+            erasures()));
+  }
+
+  /** Returns the schedule with this name, if there is one. */
+  public Optional<Schedule> schedule(String name) {
+    return Optional.ofNullable(schedules().get(name));
+  }
+
+  /** Returns the schedules, sorted by name. The map is the same object until one changes. */
+  public Map<String, Schedule> schedules() {
+    return settings.schedules.byName();
+  }
+
+  ScheduleIndex scheduleIndex() {
+    return settings.schedules;
+  }
+
+  /** Returns a copy in which the named schedule is set, or removed if {@code schedule} is empty. */
+  ClusterView withSchedule(String name, Optional<Schedule> schedule) {
+    return with(
+        new Settings(
+            identity(),
+            limits(),
+            settings.incomingWebhooks,
+            settings.schedules.with(name, schedule),
+            backupWriters(),
+            backupDamage(),
+            schemas(),
+            erasures()));
   }
 
   /** Returns the erasures by key that are running, or that a restore may have to repeat. */
@@ -428,6 +467,7 @@ public final class ClusterView {
             Optional.of(newIdentity),
             limits(),
             settings.incomingWebhooks,
+            settings.schedules,
             backupWriters(),
             backupDamage(),
             schemas(),
@@ -440,6 +480,7 @@ public final class ClusterView {
             identity(),
             newLimits,
             settings.incomingWebhooks,
+            settings.schedules,
             backupWriters(),
             backupDamage(),
             schemas(),
@@ -452,6 +493,7 @@ public final class ClusterView {
             identity(),
             limits(),
             settings.incomingWebhooks,
+            settings.schedules,
             backupWriters(),
             backupDamage(),
             newSchemas,
@@ -464,6 +506,7 @@ public final class ClusterView {
             identity(),
             limits(),
             settings.incomingWebhooks,
+            settings.schedules,
             writers,
             backupDamage(),
             schemas(),
@@ -476,6 +519,7 @@ public final class ClusterView {
             identity(),
             limits(),
             settings.incomingWebhooks,
+            settings.schedules,
             backupWriters(),
             damage,
             schemas(),
@@ -488,6 +532,7 @@ public final class ClusterView {
             identity(),
             limits(),
             settings.incomingWebhooks,
+            settings.schedules,
             backupWriters(),
             backupDamage(),
             schemas(),
@@ -572,6 +617,7 @@ public final class ClusterView {
         List.copyOf(queues()),
         List.copyOf(topics.rejected().values()),
         List.copyOf(incomingWebhooks()),
+        List.copyOf(schedules().values()),
         Optional.of(backupWriters()).filter(writers -> !writers.equals(BackupWriters.NONE)),
         schemas().snapshot(),
         Optional.of(backupDamage()).filter(damage -> !damage.equals(BackupDamage.NONE)),
@@ -609,6 +655,9 @@ public final class ClusterView {
     }
     for (IncomingWebhook webhook : state.incomingWebhooks()) {
       view = view.withIncomingWebhook(webhook.name(), Optional.of(webhook));
+    }
+    for (Schedule schedule : state.schedules()) {
+      view = view.withSchedule(schedule.name(), Optional.of(schedule));
     }
     for (Consumer consumer : state.consumers()) {
       view = view.with(consumer);

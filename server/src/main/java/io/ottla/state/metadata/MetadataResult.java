@@ -116,6 +116,10 @@ public sealed interface MetadataResult {
   @JsonTypeName("incoming_webhook_replaced")
   record IncomingWebhookReplaced(boolean succeeded) implements MetadataResult {}
 
+  /** Like {@link QueueReplaced}, for a schedule. */
+  @JsonTypeName("schedule_replaced")
+  record ScheduleReplaced(boolean succeeded) implements MetadataResult {}
+
   /** The result of a change to the schema registry; {@code succeeded} is false after a conflict. */
   @JsonTypeName("schemas_changed")
   record SchemasChanged(boolean succeeded) implements MetadataResult {}

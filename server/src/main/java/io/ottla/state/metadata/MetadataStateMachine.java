@@ -189,6 +189,7 @@ public final class MetadataStateMachine implements ReplicatedState {
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics(), now);
       case MetadataCommand.ReplaceQueue replace -> replaceQueue(view, replace);
       case MetadataCommand.ReplaceIncomingWebhook replace -> replaceIncomingWebhook(view, replace);
+      case MetadataCommand.ReplaceSchedule replace -> replaceSchedule(view, replace);
       case MetadataCommand.ChangeSchemas change -> changeSchemas(view, change);
       case MetadataCommand.StartErasure start -> startErasure(view, start, now);
       case MetadataCommand.CompleteErasure complete ->
@@ -388,6 +389,15 @@ public final class MetadataStateMachine implements ReplicatedState {
     return new Transition(
         matches ? view.withIncomingWebhook(command.name(), command.replacement()) : view,
         new MetadataResult.IncomingWebhookReplaced(matches));
+  }
+
+  private static Transition replaceSchedule(
+      ClusterView view, MetadataCommand.ReplaceSchedule command) {
+    Optional<Schedule> current = view.schedule(command.name());
+    boolean matches = current.equals(command.expected()) || current.equals(command.replacement());
+    return new Transition(
+        matches ? view.withSchedule(command.name(), command.replacement()) : view,
+        new MetadataResult.ScheduleReplaced(matches));
   }
 
   private static Transition changeSchemas(ClusterView view, MetadataCommand.ChangeSchemas command) {

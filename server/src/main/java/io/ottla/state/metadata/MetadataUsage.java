@@ -45,6 +45,7 @@ public final class MetadataUsage {
               StateKind.CONSUMERS, before, register.owner(), before.consumers().size());
       case MetadataCommand.ReplaceIncomingWebhook _ ->
           checkGrowth(StateKind.INCOMING_WEBHOOKS, before, after);
+      case MetadataCommand.ReplaceSchedule _ -> checkGrowth(StateKind.SCHEDULES, before, after);
       case MetadataCommand.ChangeSchemas _ -> checkGrowth(StateKind.SCHEMAS, before, after);
       case MetadataCommand.StartErasure _ -> checkGrowth(StateKind.ERASURES, before, after);
       case MetadataCommand.PutTopics _, MetadataCommand.UnregisterConsumer _ -> Optional.empty();
@@ -99,6 +100,7 @@ public final class MetadataUsage {
       case QUEUES -> new TreeMap<>(view.queueIndex().usageByOwner());
       case QUEUE_PARTITIONS -> queuePartitionsByOwner(view);
       case INCOMING_WEBHOOKS -> new TreeMap<>(Map.of("", (long) view.incomingWebhooks().size()));
+      case SCHEDULES -> view.scheduleIndex().bytesByOwner();
       case ERASURES -> new TreeMap<>(Map.of("", view.erasures().heapBytes()));
       case SCHEMAS -> new TreeMap<>(view.schemas().usageByHolder());
       default -> throw new IllegalArgumentException("not stored in the metadata: " + kind);

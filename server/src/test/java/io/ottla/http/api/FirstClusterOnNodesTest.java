@@ -103,7 +103,7 @@ class FirstClusterOnNodesTest {
   void laterRequestsWaitForDefaultCluster() throws Exception {
     Services services = nodes.services(nodes.controllerId());
     var entry = new Manifest.TopicEntry(topic("declared"), new Manifest.Location(1, Map.of()));
-    var manifest = new Manifest(List.of(), List.of(entry), List.of(), List.of());
+    var manifest = new Manifest(List.of(), List.of(entry), List.of(), List.of(), List.of());
     var first = startAndAwaitBlocked(this::ensureCluster);
     var applied =
         startAndAwaitBlocked(

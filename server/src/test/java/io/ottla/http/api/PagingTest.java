@@ -35,6 +35,7 @@ class PagingTest {
         create(
             "/incoming-webhook",
             common + "'topic':'b','verification':'github','secret':'0123456789abcdef'}");
+        create("/schedule", common + "'topic':'b','cron':'0 0 29 2 *','value':1}");
       }
     }
   }
@@ -47,6 +48,7 @@ class PagingTest {
     "/queue?, queues, name",
     "/webhook?, webhooks, name",
     "/incoming-webhook?, incoming_webhooks, name",
+    "/schedule?, schedules, name",
     "/producer?, producers, producer_id",
     "/consumer?, consumers, member_id",
     "/group?all=true&, groups, group",

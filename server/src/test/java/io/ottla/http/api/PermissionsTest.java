@@ -161,6 +161,12 @@ class PermissionsTest {
       DELETE /incoming-webhook/none | o
       POST /ingest/none | odrwsn
       OPTIONS /ingest/none | odrwsn
+      POST /schedule {} | ows
+      GET /schedule | odrws
+      GET /schedule/none | odrws
+      PATCH /schedule/none | ows
+      DELETE /schedule/none | ows
+      POST /schedule/none/run | ows
       GET /registry/c1/subjects | odrws
       GET /registry/c1/schemas/ids/1 | odrws
       DELETE /registry/c1/subjects/orders-value | o

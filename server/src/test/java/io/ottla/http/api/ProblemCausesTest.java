@@ -96,6 +96,7 @@ class ProblemCausesTest {
     post(
         "/incoming-webhook",
         "{'name':'$','topic':'$','verification':'github','secret':'0123456789abcdef'}");
+    post("/schedule", "{'name':'$','topic':'$','cron':'0 0 29 2 *','value':1}");
     publish(",'timestamp':1000000000000");
     ack("accept", "");
     advance(Duration.ofMinutes(10));

@@ -36,6 +36,7 @@ class SafeModeTest {
           "POST /queue/filtered/backfill",
           "POST /webhook/good/resend",
           "POST /webhook/good/test",
+          "POST /schedule/any/run",
           "GET /cluster/c1/check",
           "POST /cluster/c1/backup");
 

@@ -67,6 +67,10 @@ public final class RouteAttacks {
         "/incoming-webhook",
         "{\"name\":\"mine-in\",\"topic\":\"mine\",\"verification\":\"password\",\"secret\":\"%s\"}"
             .formatted(RouteSamples.PASSWORD));
+    create(
+        admin,
+        "/schedule",
+        "{\"name\":\"mine\",\"topic\":\"mine\",\"cron\":\"0 0 29 2 *\",\"value\":1}");
     String symbols =
         IntStream.range(0, 5_000)
             .mapToObj(index -> "\"SYMBOL_" + index + "\"")

@@ -96,6 +96,7 @@ class RouteRejectionsTest {
             "POST /webhook {'name':'mine-hook','topics':['orders'],'url':'http://127.0.0.1:9/'}",
             "POST /incoming-webhook {'name':'mine-in','topic':'mine','verification':'github',"
                 + "'secret':'the-secret-of-the-provider'}",
+            "POST /schedule {'name':'mine','topic':'mine','cron':'0 0 29 2 *','value':1}",
             "POST /token {'name':'mine','grants':['read:mine']}")) {
       server.ok("admin", request);
     }

@@ -135,6 +135,15 @@ class AuditedOperationsTest {
         revealed manifest.export c1/ with_urls=true with_secrets=true
       DELETE /incoming-webhook/i
         changed incoming_webhook.delete c1/i
+      POST /schedule {'name':'s','topic':'jobs','cron':'0 0 29 2 *','key':'s3cr3t','value':'s3cr3t'}
+        changed schedule.create c1/s cron=* time_zone=UTC topic=jobs key=(hidden) value=(hidden) *
+      POST /schedule {'name':'s','topic':'jobs','cron':'0 0 29 2 *','key':'s3cr3t','value':'s3cr3t'}
+      PATCH /schedule/s {'paused':true}
+        changed schedule.alter c1/s paused=true
+      POST /schedule/s/run
+        changed schedule.run c1/s
+      DELETE /schedule/s
+        changed schedule.delete c1/s
       POST /manifest?dry_run=true {'yaml':'topics: [{name: m}]'}
       POST /manifest {'yaml':'{topics: [{name: m, partitions: 1}, {name: jobs, partitions: 2}], queues: [{name: q, paused: true}]}'}
         changed topic.create c1/m partitions=1 retention_hours=168
@@ -241,7 +250,7 @@ class AuditedOperationsTest {
       GET /queue, GET /queue/{name}, POST /queue/{name}/take, POST /queue/{name}/ack,
       GET /queue/{name}/jobs, GET /queue/{name}/history, GET /webhook/{name}/attempts,
       GET /incoming-webhook, GET /incoming-webhook/{name}, POST /ingest/{name},
-      OPTIONS /ingest/{name},
+      OPTIONS /ingest/{name}, GET /schedule, GET /schedule/{name},
       GET $, GET $/contexts, GET $/associations/resources/{namespace}/{name}, GET $/schemas, GET $/schemas/types,
       GET $/schemas/ids/{id}, GET $/schemas/ids/{id}/schema, GET $/schemas/ids/{id}/subjects, GET $/schemas/ids/{id}/versions,
       GET $/subjects, POST $/subjects/{subject}, GET $/subjects/{subject}/versions, GET $/subjects/{subject}/versions/{version},

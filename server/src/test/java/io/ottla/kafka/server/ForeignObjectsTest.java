@@ -152,6 +152,10 @@ class ForeignObjectsTest {
       POST /incoming-webhook {'name':'mine','topic':'mine','verification':'github'}
       PATCH /incoming-webhook/victim-incoming {'topic':'mine'}
       DELETE /incoming-webhook/victim-incoming
+      POST /schedule {'name':'mine','topic':'victim-topic','cron':'* * * * *','value':1}
+      PATCH /schedule/victim-schedule {'topic':'mine'}
+      POST /schedule/victim-schedule/run
+      DELETE /schedule/victim-schedule
       POST /registry/c1/subjects/victim-topic-value/versions {'schemaType':'JSON','schema':'{}'}
       DELETE /registry/c1/subjects/victim-topic-value/versions/1
       DELETE /registry/c1/subjects/victim-topic-value
@@ -199,6 +203,8 @@ class ForeignObjectsTest {
       GET /incoming-webhook/victim-incoming
       POST /ingest/victim-incoming {}
       OPTIONS /ingest/victim-incoming
+      GET /schedule
+      GET /schedule/victim-schedule
       GET /registry/c1/subjects/victim-topic-value/versions
       GET /registry/c1/subjects/victim-topic-value/versions/1
       GET /registry/c1/subjects/victim-topic-value/versions/1/schema
@@ -276,6 +282,9 @@ class ForeignObjectsTest {
         "root",
         "POST /incoming-webhook {'name':'victim-incoming','topic':'victim-topic',"
             + "'verification':'password','secret':'victim-password-1'}");
+    server.ok(
+        "victim",
+        "POST /schedule {'name':'victim-schedule','topic':'victim-topic','cron':'0 0 29 2 *','value':1}");
     transactionalProducer =
         server.initProducerId("victim", samples("victim-topic", "").initTransactions());
     assertThat(server.kafkaError("victim", 12, samples("victim-topic", "").produce(true, 0)))

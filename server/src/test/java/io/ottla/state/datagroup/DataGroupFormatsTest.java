@@ -52,6 +52,7 @@ import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
 import io.ottla.state.transaction.EventLoss;
 import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.state.transaction.ScheduleProgress;
 import io.ottla.state.transaction.TransactionCommand;
 import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
 import io.ottla.state.transaction.TransactionCommand.ApplyParts;
@@ -365,6 +366,23 @@ class DataGroupFormatsTest {
             new TransactionCommand.RecordLosses(
                 List.of("orders"), List.of(EventLoss.completeIn("orders", 1)))),
         OfTransaction.of(new TransactionCommand.RecordRollbacks(List.of(new Rollback(5, 10_001)))),
+        OfTransaction.of(
+            new TransactionCommand.CommitScheduled(
+                0,
+                List.of(new ScheduleProgress.Advance(ORDERS, 0, 60_000)),
+                new TransactionPart(Owner.ANONYMOUS, 2, 3, append))),
+        OfTransaction.of(
+            new TransactionCommand.ReportScheduled(
+                Owner.ANONYMOUS,
+                ORDERS,
+                0,
+                List.of(new ScheduleProgress.Occurrence(ORDERS, 60_000, 2)))),
+        OfTransaction.of(
+            new TransactionCommand.RecordScheduled(
+                List.of(
+                    new ScheduleProgress.PublishedEvent(
+                        new ScheduleProgress.Occurrence(ORDERS, 60_000, 2), "orders", 0, 5)))),
+        OfTransaction.of(new TransactionCommand.ForgetSchedules(List.of(new UUID(7, 7)))),
         OfTransaction.of(new DeleteIds("", true, 1)));
   }
 

@@ -179,6 +179,7 @@ class MetadataStateMachineRandomTest {
             MetadataCommand.MarkRecovery _,
             MetadataCommand.ReplaceQueue _,
             MetadataCommand.ReplaceIncomingWebhook _,
+            MetadataCommand.ReplaceSchedule _,
             MetadataCommand.SetBackupWriters _,
             MetadataCommand.SetBackupDamage _,
             MetadataCommand.ChangeSchemas _,

@@ -144,6 +144,7 @@ final class Attacker implements AutoCloseable {
               .rejectedWith("too_many_queues")
               .freedBy(() -> delete(queuePath(0) + "?force=true"));
       case INCOMING_WEBHOOKS -> attackOnIncomingWebhooks();
+      case SCHEDULES -> attackOnSchedules();
       case SCHEMAS -> attackOnSchemas();
       case ERASURES -> new Attack(this::eraseKeys, 4).rejectedWith("too_many_erasures");
       case HTTP_PRODUCER_STATE ->
@@ -193,6 +194,28 @@ final class Attacker implements AutoCloseable {
     return new Attack(this::createIncomingWebhook, 16)
         .rejectedWith("too_many_incoming_webhooks")
         .freedBy(() -> delete("/incoming-webhook/" + padded("incoming-0", "x")));
+  }
+
+  private Attack attackOnSchedules() {
+    return new Attack(this::createSchedule, 64)
+        .rejectedWith("too_many_schedules")
+        .freedBy(this::deleteSchedules);
+  }
+
+  private void createSchedule(int number) throws Exception {
+    ObjectNode request =
+        Api.object()
+            .put("name", padded("schedule-" + number, "x"))
+            .put("topic", NARROW_TOPIC)
+            .put("cron", "0 0 29 2 *")
+            .put("value", WIDE_CHAR + "x".repeat(8000));
+    check(api.post("/schedule", request));
+  }
+
+  private void deleteSchedules() throws Exception {
+    for (int number = 0; number < 16; number++) {
+      delete("/schedule/" + padded("schedule-" + number, "x"));
+    }
   }
 
   private Attack attackOnSchemas() {

@@ -47,6 +47,7 @@ class FeatureMatrixIT {
     DEAD_LETTER(DeadLetterFeature::new),
     WEBHOOK(WebhookFeature::new),
     INCOMING_WEBHOOK(IncomingWebhookFeature::new),
+    SCHEDULE(ScheduleFeature::new),
     SCHEMA(SchemaFeature::new),
     EVENT_ID(EventIdFeature::new),
     FILTERED_READ(FilteredReadFeature::new),

@@ -19,6 +19,7 @@ import io.ottla.state.metadata.Erasure;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.MetadataResult;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Schedule;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.transaction.EventLoss;
 import io.ottla.state.transaction.TransactionCommand.RecordLosses;
@@ -200,6 +201,7 @@ final class ReplicaWriter {
     }
     if (request.identity().isDrill()) {
       pauseWebhooks(replay);
+      pauseSchedules(replay);
     }
     byte[] state = replay.metadata().capture().state();
     for (int broker : localMembers(group)) {
@@ -219,6 +221,19 @@ final class ReplicaWriter {
           throw new IllegalStateException(
               "failed to pause webhook " + queue.name() + ": " + result);
         }
+      }
+    }
+  }
+
+  private static void pauseSchedules(Replay replay) throws IOException {
+    for (Schedule schedule : replay.metadata().view().schedules().values()) {
+      MetadataResult result =
+          replay.apply(
+              new MetadataCommand.ReplaceSchedule(
+                  schedule.name(), Optional.of(schedule), Optional.of(schedule.pause())));
+      if (!result.equals(new MetadataResult.ScheduleReplaced(true))) {
+        throw new IllegalStateException(
+            "failed to pause schedule " + schedule.name() + ": " + result);
       }
     }
   }

@@ -179,6 +179,7 @@ final class MetadataGroup {
           MetadataCommand.SetLimits _,
           MetadataCommand.SplitCells _,
           MetadataCommand.ReplaceIncomingWebhook _,
+          MetadataCommand.ReplaceSchedule _,
           MetadataCommand.ReplaceQueue _ ->
           true;
       // The retry of a successful deletion would be reported as a deletion of nothing.

@@ -313,6 +313,7 @@ public final class MultiNodeCluster implements ClusterMode {
         || command instanceof MetadataCommand.DeleteTopic
         || command instanceof MetadataCommand.ReplaceQueue
         || command instanceof MetadataCommand.ChangeSchemas
+        || command instanceof MetadataCommand.ReplaceSchedule
         || command instanceof MetadataCommand.ReplaceIncomingWebhook) {
       nodes.peers().queryAll(new RefreshView(cluster.id()));
     }

@@ -97,6 +97,7 @@ public final class StateBudget {
             case QUEUE_PARTITIONS -> queuePartitions;
             case INCOMING_WEBHOOKS ->
                 Math.min(budget.incomingWebhooks() / clusterCount, IncomingWebhook.MAX_PER_CLUSTER);
+            case SCHEDULES -> budget.scheduleBytes() / clusterCount;
             case SCHEMAS -> budget.schemaBytes() / clusterCount;
             case ERASURES -> budget.erasureBytes() / clusterCount;
             case SEGMENTS -> segmentBytes;

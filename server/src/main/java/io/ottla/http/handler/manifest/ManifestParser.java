@@ -4,6 +4,7 @@ import io.ottla.http.codec.Fields;
 import io.ottla.http.handler.TopicRoutes;
 import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.registry.SchemaFields;
+import io.ottla.http.handler.schedule.ScheduleFields;
 import io.ottla.http.handler.webhook.WebhookRoutes;
 import io.ottla.http.handler.webhook.incoming.IncomingWebhookFields;
 import io.ottla.http.json.KnownFields;
@@ -31,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ManifestParser {
   private static final KnownFields LISTS =
-      KnownFields.of(Set.of("schemas", "topics", "queues", "webhooks", "incoming_webhooks"));
+      KnownFields.of(
+          Set.of("schemas", "topics", "queues", "webhooks", "incoming_webhooks", "schedules"));
   private static final KnownFields TOPIC_FIELDS = TopicRoutes.SETTING_FIELDS.and(Set.of("name"));
   private static final KnownFields DELIVERY_FIELDS =
       KnownFields.of(
@@ -40,6 +42,9 @@ final class ManifestParser {
       DELIVERY_FIELDS.and(Set.of("lease_ms", "time_limit_ms", "owner"));
   private static final KnownFields WEBHOOK_FIELDS =
       DELIVERY_FIELDS.and(WebhookRoutes.ENDPOINT_FIELDS);
+
+  private static final KnownFields SCHEDULE_FIELDS =
+      ScheduleFields.DEFINITION.and(Set.of("name", "owner", "paused"));
 
   private static final String REFERENCES = "references";
   private static final KnownFields SCHEMA_FIELDS =
@@ -96,7 +101,12 @@ final class ManifestParser {
         parseSchemas(lists.get("schemas")),
         topics,
         Stream.concat(queues.stream(), webhooks.stream()).toList(),
-        incomingWebhooks);
+        incomingWebhooks,
+        parseList(
+            lists.get("schedules"),
+            SCHEDULE_FIELDS,
+            new HashMap<>(),
+            ManifestParser::parseSchedule));
   }
 
   /**
@@ -201,6 +211,13 @@ final class ManifestParser {
       Fields fields, Location location) {
     return new Manifest.IncomingWebhookEntry(
         fields.requiredText("name"), IncomingWebhookFields.parse(fields), location);
+  }
+
+  private static Manifest.ScheduleEntry parseSchedule(Fields fields, Location location) {
+    return new Manifest.ScheduleEntry(
+        fields.requiredText("name"),
+        ScheduleFields.parse(fields, QueueRoutes.parseOwner(fields)),
+        location);
   }
 
   private static EntryParser<QueueEntry> queueParser(boolean isWebhook) {

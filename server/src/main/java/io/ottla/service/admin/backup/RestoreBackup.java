@@ -117,6 +117,7 @@ public final class RestoreBackup {
    *
    * @param takesOver whether to proceed even though another server still writes this backup
    * @param isDrill whether the cluster never writes to the bucket, and starts with paused webhooks
+   *     and schedules
    * @param isRewind whether it replaces the running cluster that the selector names
    * @param isForced whether a rewind proceeds although that cluster has unfinished jobs, or it
    *     could not be undone

@@ -6,6 +6,7 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.service.admin.TopicRequest;
 import io.ottla.service.admin.schema.Registration;
 import io.ottla.service.resource.ManifestFields;
+import io.ottla.service.schedule.ScheduleUpdate;
 import io.ottla.service.webhook.WebhookUpdate;
 import io.ottla.service.webhook.incoming.IncomingWebhookUpdate;
 import io.ottla.state.metadata.Queue;
@@ -17,8 +18,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * A declaration of schemas, topics, queues and webhooks. Names are unique within each list, but a
- * subject may have several schemas. Immutable.
+ * A declaration of schemas, topics, queues, webhooks and schedules. Names are unique within each
+ * list, but a subject may have several schemas. Immutable.
  *
  * @param queues the queues and webhooks, which share one namespace
  */
@@ -26,16 +27,24 @@ public record Manifest(
     List<SchemaEntry> schemas,
     List<TopicEntry> topics,
     List<QueueEntry> queues,
-    List<IncomingWebhookEntry> incomingWebhooks) {
+    List<IncomingWebhookEntry> incomingWebhooks,
+    List<ScheduleEntry> schedules) {
 
   /** Returns the number of declared resources. */
   public int size() {
-    return schemas.size() + topics.size() + queues.size() + incomingWebhooks.size();
+    return schemas.size()
+        + topics.size()
+        + queues.size()
+        + incomingWebhooks.size()
+        + schedules.size();
   }
 
   /** A declared incoming webhook. */
   public record IncomingWebhookEntry(
       String name, IncomingWebhookUpdate update, Location location) {}
+
+  /** A declared schedule. */
+  public record ScheduleEntry(String name, ScheduleUpdate update, Location location) {}
 
   /** A declared version of a subject. An empty level keeps the present one. */
   public record SchemaEntry(

@@ -15,12 +15,14 @@ import io.ottla.service.admin.schema.Schemas;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.resource.ManifestFields;
 import io.ottla.service.resource.ResourceChange;
+import io.ottla.service.schedule.Schedules;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.service.webhook.incoming.IncomingWebhooks;
 import io.ottla.state.metadata.ClusterIdentity;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.IncomingWebhook;
 import io.ottla.state.metadata.Queue;
+import io.ottla.state.metadata.Schedule;
 import io.ottla.state.metadata.Topic;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -42,13 +44,18 @@ public final class Manifests {
    * The errors of a creation whose resource another request has created since the plan was made.
    */
   private static final Set<ErrorCode> CONFLICTS =
-      Set.of(ErrorCode.TOPIC_EXISTS, ErrorCode.QUEUE_EXISTS, ErrorCode.INCOMING_WEBHOOK_EXISTS);
+      Set.of(
+          ErrorCode.TOPIC_EXISTS,
+          ErrorCode.QUEUE_EXISTS,
+          ErrorCode.INCOMING_WEBHOOK_EXISTS,
+          ErrorCode.SCHEDULE_EXISTS);
 
   private final Deployment deployment;
   private final Topics topics;
   private final Queues queues;
   private final Webhooks webhooks;
   private final IncomingWebhooks incomingWebhooks;
+  private final Schedules schedules;
   private final Permissions permissions;
 
   public Manifests(
@@ -57,12 +64,14 @@ public final class Manifests {
       Queues queues,
       Webhooks webhooks,
       IncomingWebhooks incomingWebhooks,
+      Schedules schedules,
       Permissions permissions) {
     this.deployment = deployment;
     this.topics = topics;
     this.queues = queues;
     this.webhooks = webhooks;
     this.incomingWebhooks = incomingWebhooks;
+    this.schedules = schedules;
     this.permissions = permissions;
   }
 
@@ -118,7 +127,9 @@ public final class Manifests {
       var read =
           manifest.queues().stream().flatMap(queue -> queue.topics().orElse(List.of()).stream());
       var written =
-          manifest.incomingWebhooks().stream().flatMap(in -> in.update().topic().stream());
+          Stream.concat(
+              manifest.incomingWebhooks().stream().flatMap(in -> in.update().topic().stream()),
+              manifest.schedules().stream().flatMap(entry -> entry.update().topic().stream()));
       deployment.requireSameTopics(name, cluster, Stream.concat(read, written));
     }
     return planAgainst(Optional.of(cluster), cluster.view(), manifest, isForced);
@@ -130,10 +141,7 @@ public final class Manifests {
     List<Step> first = schemas.plan(manifest.schemas());
     var planner =
         new ManifestPlanner(
-            topics,
-            queues,
-            webhooks,
-            incomingWebhooks,
+            new ManifestPlanner.Resources(topics, queues, webhooks, incomingWebhooks, schedules),
             cluster,
             schemas.view(),
             deployment.isDev());
@@ -193,7 +201,8 @@ public final class Manifests {
       List<Map<String, Object>> topics,
       List<Map<String, Object>> queues,
       List<Map<String, Object>> webhooks,
-      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Map<String, Object>> incomingWebhooks) {}
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Map<String, Object>> incomingWebhooks,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Map<String, Object>> schedules) {}
 
   /**
    * Exports one snapshot of a cluster's metadata, without internal topics.
@@ -223,6 +232,7 @@ public final class Manifests {
     var export =
         new Export(
             SchemaSteps.export(view.schemas()),
+            new ArrayList<>(),
             new ArrayList<>(),
             new ArrayList<>(),
             new ArrayList<>(),
@@ -257,6 +267,9 @@ public final class Manifests {
         entry.remove(ManifestFields.SECRET);
       }
       export.incomingWebhooks().add(entry);
+    }
+    for (Schedule schedule : view.schedules().values()) {
+      export.schedules().add(named(schedule.name(), ManifestFields.forCreation(schedule)));
     }
     return export;
   }

@@ -62,6 +62,10 @@ tags:
       A webhook is a queue whose events the server posts to an HTTP endpoint. Its dead letters are managed through the queue routes.
   - name: Incoming webhooks
     description: A provider such as GitHub or Stripe publishes to a topic, with a signature in place of a token.
+  - name: Schedules
+    description: |
+      A schedule publishes an event at the times of a cron expression. The event has the headers `ottla-schedule` (the name),
+      `ottla-scheduled-at` (the time that it stands for, in RFC 3339) and `ottla-missed` (how many earlier times it also stands for).
   - name: Schema registry
     description: |
       The REST API of Confluent's Schema Registry. Unlike elsewhere, unknown query parameters are ignored, and each field has one location.
@@ -2914,7 +2918,7 @@ paths:
                       required: [action, kind, name, fields]
                       properties:
                         action: {type: string, x-extensible-enum: [create, update]}
-                        kind: {type: string, x-extensible-enum: [schema, topic, queue, webhook, incoming_webhook]}
+                        kind: {type: string, x-extensible-enum: [schema, topic, queue, webhook, incoming_webhook, schedule]}
                         name: {type: string}
                         fields:
                           type: array
@@ -2956,7 +2960,7 @@ paths:
           content:
             application/problem+json:
               schema: {$ref: '#/components/schemas/Problem'}
-              x-codes: [too_many_groups, too_many_incoming_webhooks, too_many_partitions, too_many_queues, too_many_schemas]
+              x-codes: [too_many_groups, too_many_incoming_webhooks, too_many_partitions, too_many_queues, too_many_schedules, too_many_schemas]
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
         '507': {$ref: '#/components/responses/DiskFull'}
@@ -3008,7 +3012,7 @@ paths:
         - name: type
           in: query
           description: Check only resources of this type
-          schema: {type: string, enum: [deployment, node, cluster, backup, topic, group, queue, webhook, incoming_webhook]}
+          schema: {type: string, enum: [deployment, node, cluster, backup, topic, group, queue, webhook, incoming_webhook, schedule]}
         - name: name
           in: query
           description: Check only resources with this name
@@ -4134,6 +4138,166 @@ paths:
         '404': {$ref: '#/components/responses/IncomingWebhookNotFound'}
         '500': {$ref: '#/components/responses/ServerError'}
         '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /schedule:
+    post:
+      operationId: createSchedule
+      tags: [Schedules]
+      x-stability: experimental
+      summary: Create a schedule
+      description: Requires permission to publish to the topic. Repeating the request changes nothing.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/NewSchedule'}
+            example: {name: nightly, cron: 30 2 29 2 *, time_zone: Europe/Berlin, topic: liked, value: {report: sales}}
+      responses:
+        '200':
+          description: The schedule already exists with this definition
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Schedule'}
+        '201':
+          description: The schedule
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Schedule'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/TopicNotFound'}
+        '409':
+          description: '`schedule_exists`: the name has another definition'
+          content:
+            application/problem+json:
+              schema: {$ref: '#/components/schemas/Problem'}
+              x-codes: [schedule_exists]
+        '413': {$ref: '#/components/responses/ScheduledEventTooLarge'}
+        '422': {$ref: '#/components/responses/ScheduledEventRejected'}
+        '429': {$ref: '#/components/responses/TooManySchedules'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    get:
+      operationId: listSchedules
+      tags: [Schedules]
+      x-stability: experimental
+      summary: List schedules
+      description: Lists those whose topic the caller may describe.
+      parameters:
+        - $ref: '#/components/parameters/Cluster'
+        - name: topic
+          in: query
+          description: Only those that publish to this topic
+          schema: {type: string}
+        - $ref: '#/components/parameters/Limit'
+        - $ref: '#/components/parameters/Cursor'
+      responses:
+        '200':
+          description: The schedules
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Schedules'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ClusterNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /schedule/{name}:
+    parameters:
+      - $ref: '#/components/parameters/ScheduleName'
+      - $ref: '#/components/parameters/Cluster'
+    get:
+      operationId: getSchedule
+      tags: [Schedules]
+      x-stability: experimental
+      summary: Describe a schedule
+      responses:
+        '200':
+          description: The schedule
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Schedule'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ScheduleNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    patch:
+      operationId: updateSchedule
+      tags: [Schedules]
+      x-stability: experimental
+      summary: Change, pause or resume a schedule
+      description: Requires being the owner or an operator. A time that is already due is still published, unless the schedule is paused.
+      requestBody:
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/ScheduleChange'}
+            example: {paused: true}
+      responses:
+        '200':
+          description: The schedule
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/Schedule'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ScheduleNotFound'}
+        '413': {$ref: '#/components/responses/ScheduledEventTooLarge'}
+        '422': {$ref: '#/components/responses/ScheduledEventRejected'}
+        '429': {$ref: '#/components/responses/TooManySchedules'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+    delete:
+      operationId: deleteSchedule
+      tags: [Schedules]
+      x-stability: experimental
+      summary: Delete a schedule
+      responses:
+        '204': {description: The schedule was deleted}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ScheduleNotFound'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        default: {$ref: '#/components/responses/GenericError'}
+
+  /schedule/{name}/run:
+    parameters:
+      - $ref: '#/components/parameters/ScheduleName'
+      - $ref: '#/components/parameters/Cluster'
+    post:
+      operationId: runSchedule
+      tags: [Schedules]
+      x-stability: experimental
+      summary: Publish a schedule's event now
+      description: Each request publishes one event, also while the schedule is paused. The schedule's times are not affected.
+      responses:
+        '200':
+          description: The event is committed
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/ScheduledEvent'}
+        '400': {$ref: '#/components/responses/InvalidRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '403': {$ref: '#/components/responses/Forbidden'}
+        '404': {$ref: '#/components/responses/ScheduleNotFound'}
+        '413': {$ref: '#/components/responses/ScheduledEventTooLarge'}
+        '422': {$ref: '#/components/responses/ScheduledEventRejected'}
+        '429': {$ref: '#/components/responses/TooManySchedules'}
+        '500': {$ref: '#/components/responses/ServerError'}
+        '503': {$ref: '#/components/responses/Unavailable'}
+        '507': {$ref: '#/components/responses/DiskFull'}
         default: {$ref: '#/components/responses/GenericError'}
 
   /registry/{cluster}/subjects/{subject}/versions:
@@ -5837,6 +6001,13 @@ components:
       description: The name of the incoming webhook
       schema: {type: string}
       example: github
+    ScheduleName:
+      name: name
+      in: path
+      required: true
+      description: The name of the schedule
+      schema: {type: string}
+      example: nightly
     WebhookName:
       name: name
       in: path
@@ -5987,6 +6158,32 @@ components:
         application/problem+json:
           schema: {$ref: '#/components/schemas/Problem'}
           x-codes: [incoming_webhook_not_found, topic_not_found]
+    ScheduleNotFound:
+      description: '`schedule_not_found`, `topic_not_found` or `cluster_not_found`'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [cluster_not_found, schedule_not_found, topic_not_found]
+    ScheduledEventTooLarge:
+      description: '`record_too_large`: the event exceeds 16 KiB, or the topic''s `max_record_bytes`'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [record_too_large]
+    ScheduledEventRejected:
+      description: '`schema_violation`, or `key_required` for a compacted topic'
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [key_required, schema_violation]
+    TooManySchedules:
+      description: '`too_many_schedules`'
+      headers:
+        Retry-After: {$ref: '#/components/headers/Retry-After'}
+      content:
+        application/problem+json:
+          schema: {$ref: '#/components/schemas/Problem'}
+          x-codes: [too_many_schedules]
     QueueNotFound:
       description: '`queue_not_found`, or `cluster_not_found`'
       content:
@@ -6592,6 +6789,7 @@ components:
             - stalled
             - unreadable
             - failing
+            - schedule_failing
             - group_blocked
             - no_workers
             - blocked
@@ -6608,7 +6806,7 @@ components:
           type: object
           required: [type, cluster, name]
           properties:
-            type: {type: string, x-extensible-enum: [deployment, node, cluster, backup, topic, group, queue, webhook, incoming_webhook]}
+            type: {type: string, x-extensible-enum: [deployment, node, cluster, backup, topic, group, queue, webhook, incoming_webhook, schedule]}
             cluster: {description: Null for the deployment and its nodes, type: [string, 'null']}
             name: {description: 'The id of a node, the cluster name for a backup, and empty for the deployment', type: string}
         summary: {description: A sentence that names the resource and says what is wrong, type: string}
@@ -7973,6 +8171,71 @@ components:
       properties:
         stored: {description: The number of new events, type: integer}
         repeated_count: {description: The number of events that were already stored, type: integer}
+    NewSchedule:
+      type: object
+      additionalProperties: false
+      required: [name, cron, topic, value]
+      properties:
+        name: {description: The name of the schedule, type: string, pattern: '^[A-Za-z0-9._-]{1,249}$'}
+        cluster: {$ref: '#/components/schemas/ClusterName'}
+        cron: {$ref: '#/components/schemas/Cron'}
+        time_zone: {$ref: '#/components/schemas/TimeZone'}
+        topic: {$ref: '#/components/schemas/TopicName'}
+        key: {$ref: '#/components/schemas/ScheduleKey'}
+        value: {description: 'The value of each event: any JSON, stored verbatim'}
+        headers: {$ref: '#/components/schemas/ScheduleHeaders'}
+    Cron: {description: 'Five fields: minute, hour, day of the month, month and day of the week', type: string, maxLength: 256}
+    TimeZone: {description: 'An IANA time zone, such as `Europe/Berlin`. Default: `UTC`.', type: string}
+    ScheduleKey: {description: The key of each event; null for none, type: [string, 'null']}
+    ScheduleHeaders:
+      description: The headers of each event. No name may start with `ottla-`. A change replaces all of them.
+      type: [object, 'null']
+      additionalProperties: {type: string}
+    ScheduleChange:
+      type: object
+      additionalProperties: false
+      properties:
+        cron: {$ref: '#/components/schemas/Cron'}
+        time_zone: {$ref: '#/components/schemas/TimeZone'}
+        topic: {$ref: '#/components/schemas/TopicName'}
+        key: {$ref: '#/components/schemas/ScheduleKey'}
+        value: {description: 'The value of each event: any JSON, stored verbatim'}
+        headers: {$ref: '#/components/schemas/ScheduleHeaders'}
+        paused: {description: Whether the schedule's times pass without an event, type: boolean}
+    Schedule:
+      type: object
+      required: [name, cluster, cron, time_zone, topic, key, value, headers, paused, owner, next_times, last_event, error]
+      properties:
+        name: {description: The name of the schedule, type: string}
+        cluster: {$ref: '#/components/schemas/ClusterName'}
+        cron: {$ref: '#/components/schemas/Cron'}
+        time_zone: {$ref: '#/components/schemas/TimeZone'}
+        topic: {$ref: '#/components/schemas/TopicName'}
+        key: {$ref: '#/components/schemas/ScheduleKey'}
+        value: {description: 'The value of each event: any JSON, stored verbatim. Like `key` and `headers`, it is null unless the caller is the owner or may consume the topic.'}
+        headers: {$ref: '#/components/schemas/ScheduleHeaders'}
+        paused: {description: Whether the schedule's times pass without an event, type: boolean}
+        owner: {$ref: '#/components/schemas/Owner'}
+        next_times: {description: The next three times; empty while paused, type: array, maxItems: 3, items: {type: string, format: date-time}}
+        last_event:
+          description: The latest event, also from a manual run; null if there is none
+          oneOf: [{$ref: '#/components/schemas/ScheduledEvent'}, {type: 'null'}]
+        error: {description: Why the schedule cannot publish; null if nothing is known to prevent it, type: [string, 'null']}
+    ScheduledEvent:
+      type: object
+      required: [topic, partition, offset, scheduled_at, missed]
+      properties:
+        topic: {$ref: '#/components/schemas/TopicName'}
+        partition: {description: The partition of the event, type: integer}
+        offset: {description: The offset of the event, type: integer, format: int64}
+        scheduled_at: {description: 'The time that the event stands for, or the time of a manual run', type: string, format: date-time}
+        missed: {description: The number of earlier times that the event also stands for, type: integer, format: int64}
+    Schedules:
+      type: object
+      required: [schedules, next_cursor]
+      properties:
+        schedules: {type: array, items: {$ref: '#/components/schemas/Schedule'}}
+        next_cursor: {$ref: '#/components/schemas/NextCursor'}
     NewTransaction:
       type: object
       additionalProperties: false

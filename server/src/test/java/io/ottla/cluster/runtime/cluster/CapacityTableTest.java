@@ -113,6 +113,8 @@ class CapacityTableTest {
             "partitions that they read, counted once for each",
             server -> server.share(StateKind.QUEUE_PARTITIONS))
         + count("incoming webhooks", server -> server.limits().of(StateKind.INCOMING_WEBHOOKS))
+        + count(
+            "schedules with small events", server -> server.limits().of(StateKind.SCHEDULES) / 1600)
         + count("HTTP consumers", server -> server.share(StateKind.CONSUMERS))
         + count("registered producers", server -> server.share(StateKind.PRODUCERS))
         + count(

@@ -77,6 +77,7 @@ class LargestMessagesTest {
     add(MessageShape.of(), "unreplicated_scan end_polls");
     // A request has about 2,000 pools, and a response no more ranges than the group may lease.
     add(MessageShape.of(2000, 10).withBuffers(1), "lend_workers");
+    add(MessageShape.of(LeaderQuery.ProgressOfSchedules.MAX_IDS), "schedule_progress");
     add(MessageShape.of(EVENTS_WITH_IDS), "find_event_ids");
     add(MessageShape.of(Topic.MAX_PARTITIONS), "topic_configs erasure_progress");
     add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3), "webhook_attempts");

@@ -1,0 +1,62 @@
+package io.ottla.http.handler.schedule;
+
+import io.ottla.http.codec.Fields;
+import io.ottla.http.json.KnownFields;
+import io.ottla.http.json.Utf8;
+import io.ottla.security.authorization.Owner;
+import io.ottla.service.schedule.ScheduleUpdate;
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/** Parses the settings of a schedule, in requests and in manifests. Stateless. */
+public final class ScheduleFields {
+  /** The fields that define what a schedule publishes, and when. */
+  public static final KnownFields DEFINITION =
+      KnownFields.of(Set.of("cron", "time_zone", "topic", "key", "headers"))
+          .withJsonField("value")
+          .withSynonyms("time_zone", Set.of("timezone", "tz"));
+
+  private static final int MAX_HEADERS = 20;
+
+  private ScheduleFields() {}
+
+  /** Parses the fields. A null key, value or {@code headers} removes the present one. */
+  public static ScheduleUpdate parse(Fields fields, Optional<Owner> owner) {
+    Optional<String> key = fields.text("key");
+    key.ifPresent(text -> Utf8.encode(text, "key"));
+    Optional<String> value = fields.json("value");
+    Predicate<String> isGiven = name -> fields.has(name) || fields.isNull(name);
+    return new ScheduleUpdate(
+        fields.text("cron"),
+        fields.text("time_zone"),
+        fields.text("topic"),
+        present -> isGiven.test("key") ? key : present,
+        present -> isGiven.test("value") ? value : present,
+        isGiven.test("headers") ? Optional.of(parseHeaders(fields)) : Optional.empty(),
+        fields.bool("paused"),
+        owner);
+  }
+
+  private static Map<String, String> parseHeaders(Fields fields) {
+    Map<String, String> headers = new HashMap<>();
+    for (Map.Entry<String, Optional<String>> header : fields.scalars("headers").entrySet()) {
+      String name = header.getKey();
+      // Such headers would set due times, or ids that are not deduplicated.
+      if (name.toLowerCase(Locale.ROOT).startsWith("ottla-")) {
+        throw fields.invalid("headers", "must not have names that start with ottla-");
+      }
+      String value =
+          header.getValue().orElseThrow(() -> fields.invalid("headers", "must not contain null"));
+      Utf8.encode(name + " " + value, "headers");
+      headers.put(name, value);
+    }
+    if (headers.size() > MAX_HEADERS) {
+      throw fields.invalid("headers", "must have at most " + MAX_HEADERS + " entries");
+    }
+    return headers;
+  }
+}

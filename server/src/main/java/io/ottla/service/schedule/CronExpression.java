@@ -1,0 +1,219 @@
+package io.ottla.service.schedule;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.LoadingCache;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.zone.ZoneOffsetTransition;
+import java.time.zone.ZoneRules;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The five fields of a crontab(5) line, and the instants that they select in a time zone.
+ * Immutable. All times are epoch milliseconds.
+ *
+ * <p>Daylight saving follows Debian's cron(8). If the minute or the hour begins with {@code *},
+ * every instant whose local time matches is selected. Otherwise, the times in a skipped interval
+ * become the instant after it, and a repeated time is selected only at its first instant.
+ *
+ * @param minutes a bit for each selected value, like the next four. Sunday is 7
+ * @param needsBothDays whether a day must match both of its fields, as it must if one begins with
+ *     {@code *}
+ */
+record CronExpression(
+    long minutes,
+    long hours,
+    long days,
+    long months,
+    long weekdays,
+    boolean needsBothDays,
+    boolean isFixedTime) {
+  static final long MINUTE_MS = 60_000;
+
+  private static final long DAY_MS = 24 * 60 * MINUTE_MS;
+
+  /** Every date falls on every day of the week within 40 years. */
+  private static final long SEARCH_MS = 41 * 366 * DAY_MS;
+
+  private static final Pattern ELEMENT =
+      Pattern.compile("(?:\\*|(\\w{1,3})(?:-(\\w{1,3}))?)(?:/(\\d{1,2}))?");
+  private static final List<String> MONTHS =
+      List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
+  private static final List<String> WEEKDAYS =
+      List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
+
+  private static final LoadingCache<String, CronExpression> CACHE =
+      Caffeine.newBuilder()
+          .maximumSize(12_000)
+          .executor(Runnable::run)
+          .build(CronExpression::parse);
+
+  /** The number of selected times in an interval, which is positive, and the last of them. */
+  record Times(long count, long lastMs) {}
+
+  /**
+   * Parses an expression.
+   *
+   * @throws IllegalArgumentException if it is invalid
+   */
+  static CronExpression of(String text) {
+    return CACHE.get(text);
+  }
+
+  private static CronExpression parse(String text) {
+    String[] fields = text.strip().toLowerCase(Locale.ROOT).split(" +", -1);
+    if (fields.length != 5) {
+      throw new IllegalArgumentException("expected five fields, such as 30 2 * * MON-FRI");
+    }
+    long weekdays = bits(fields[4].replace("-sun", "-7"), 0, 7, WEEKDAYS);
+    return new CronExpression(
+        bits(fields[0], 0, 59, List.of()),
+        bits(fields[1], 0, 23, List.of()),
+        bits(fields[2], 1, 31, List.of()),
+        bits(fields[3], 1, 12, MONTHS),
+        weekdays | (weekdays & 1) << 7,
+        fields[2].startsWith("*") || fields[4].startsWith("*"),
+        !fields[0].startsWith("*") && !fields[1].startsWith("*"));
+  }
+
+  private static long bits(String field, int min, int max, List<String> names) {
+    long bits = 0;
+    for (String element : field.split(",", -1)) {
+      Matcher parts = ELEMENT.matcher(element);
+      if (!parts.matches()) {
+        throw new IllegalArgumentException("expected a value, a range or * in " + field);
+      }
+      String from = parts.group(1);
+      String to = parts.group(2);
+      String step = parts.group(3);
+      int first = from == null ? min : valueOf(from, min, max, names);
+      int last = from == null || step != null ? max : first;
+      bits |=
+          range(
+              first,
+              to == null ? last : valueOf(to, min, max, names),
+              step == null ? 1 : Integer.parseInt(step));
+    }
+    return bits;
+  }
+
+  private static int valueOf(String text, int min, int max, List<String> names) {
+    int value = text.matches("\\d+") ? Integer.parseInt(text) : min + names.indexOf(text);
+    if (value < min || value > max) {
+      throw new IllegalArgumentException(text + " is not from " + min + " to " + max);
+    }
+    return value;
+  }
+
+  private static long range(int first, int last, int step) {
+    if (first > last || step < 1) {
+      throw new IllegalArgumentException("a range must ascend");
+    }
+    long bits = 0;
+    for (int value = first; value <= last; value += step) {
+      bits |= 1L << value;
+    }
+    return bits;
+  }
+
+  /** Returns the first selected time after the given one, or empty if there is none. */
+  OptionalLong next(ZoneRules zone, long afterMs) {
+    long fromMs = (Math.floorDiv(afterMs, MINUTE_MS) + 1) * MINUTE_MS;
+    // Each iteration searches one interval in which the zone's offset is constant.
+    while (fromMs < afterMs + SEARCH_MS) {
+      Instant from = Instant.ofEpochMilli(fromMs);
+      ZoneOffset offset = zone.getOffset(from);
+      LocalDateTime start = LocalDateTime.ofInstant(from, offset);
+      ZoneOffsetTransition previous = zone.previousTransition(from.plusSeconds(1));
+      if (isFixedTime && previous != null) {
+        LocalDateTime before = previous.getDateTimeBefore();
+        if (previous.getInstant().equals(from) && firstMatch(before, start).isPresent()) {
+          return OptionalLong.of(fromMs);
+        }
+        start = start.isBefore(before) ? before : start;
+      }
+      ZoneOffsetTransition next = zone.nextTransition(from);
+      long endMs = next == null ? afterMs + SEARCH_MS : next.getInstant().toEpochMilli();
+      Optional<LocalDateTime> match =
+          firstMatch(start, LocalDateTime.ofInstant(Instant.ofEpochMilli(endMs), offset));
+      if (match.isPresent()) {
+        return OptionalLong.of(match.get().toInstant(offset).toEpochMilli());
+      }
+      fromMs = endMs;
+    }
+    return OptionalLong.empty();
+  }
+
+  /** Returns the first matching local time in {@code [start, end)}. */
+  private Optional<LocalDateTime> firstMatch(LocalDateTime start, LocalDateTime end) {
+    LocalDateTime time = start;
+    while (time.isBefore(end)) {
+      LocalDate date = time.toLocalDate();
+      int hour = firstBit(hours, time.getHour());
+      int minute = firstBit(minutes, time.getMinute());
+      if (!hasBit(months, date.getMonthValue())) {
+        time = date.withDayOfMonth(1).plusMonths(1).atStartOfDay();
+      } else if (!matchesDay(date) || hour == Long.SIZE) {
+        time = date.plusDays(1).atStartOfDay();
+      } else if (hour > time.getHour()) {
+        time = date.atTime(hour, 0);
+      } else if (minute == Long.SIZE) {
+        time = time.withMinute(0).plusHours(1);
+      } else {
+        return Optional.of(time.withMinute(minute)).filter(end::isAfter);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean matchesDay(LocalDate date) {
+    boolean byDay = hasBit(days, date.getDayOfMonth());
+    boolean byWeekday = hasBit(weekdays, date.getDayOfWeek().getValue());
+    return needsBothDays ? byDay && byWeekday : byDay || byWeekday;
+  }
+
+  /**
+   * Returns the selected times in {@code (afterMs, untilMs]}, or empty if there are none. Takes one
+   * step for a whole day, unless the zone's offset changes near it.
+   */
+  Optional<Times> timesIn(ZoneRules zone, long afterMs, long untilMs) {
+    long count = 0;
+    long lastMs = afterMs;
+    int firstOfDay = 60 * firstBit(hours, 0) + firstBit(minutes, 0);
+    long restOfDayMs = (60L * lastBit(hours) + lastBit(minutes) - firstOfDay) * MINUTE_MS;
+    for (OptionalLong next = next(zone, afterMs);
+        next.isPresent() && next.getAsLong() <= untilMs;
+        next = next(zone, lastMs)) {
+      Instant time = Instant.ofEpochMilli(next.getAsLong());
+      LocalDateTime local = LocalDateTime.ofInstant(time, zone.getOffset(time));
+      ZoneOffsetTransition transition = zone.nextTransition(time.minusMillis(DAY_MS));
+      boolean isWholeDay =
+          60 * local.getHour() + local.getMinute() == firstOfDay
+              && next.getAsLong() + restOfDayMs <= untilMs
+              && (transition == null || transition.getInstant().isAfter(time.plusMillis(DAY_MS)));
+      count += isWholeDay ? (long) Long.bitCount(hours) * Long.bitCount(minutes) : 1;
+      lastMs = next.getAsLong() + (isWholeDay ? restOfDayMs : 0);
+    }
+    return count == 0 ? Optional.empty() : Optional.of(new Times(count, lastMs));
+  }
+
+  private static boolean hasBit(long bits, int index) {
+    return (bits >> index & 1) != 0;
+  }
+
+  /** Returns the first set bit from an index on, or 64. */
+  private static int firstBit(long bits, int fromIndex) {
+    return Long.numberOfTrailingZeros(bits >> fromIndex << fromIndex);
+  }
+
+  private static int lastBit(long bits) {
+    return Long.SIZE - 1 - Long.numberOfLeadingZeros(bits);
+  }
+}

@@ -1,0 +1,126 @@
+package io.ottla.service.schedule;
+
+import static io.ottla.platform.result.ServiceException.invalid;
+
+import io.ottla.platform.result.ServiceError;
+import io.ottla.security.authorization.Owner;
+import io.ottla.state.metadata.Names;
+import io.ottla.state.metadata.Schedule;
+import io.ottla.state.metadata.Schedule.Period;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.UnaryOperator;
+
+/**
+ * The settings that a request or a manifest gives a schedule. An empty component keeps its present
+ * or default value. Immutable.
+ *
+ * @param key maps the present key to the new one, and {@code value} likewise
+ */
+public record ScheduleUpdate(
+    Optional<String> cron,
+    Optional<String> timeZone,
+    Optional<String> topic,
+    UnaryOperator<Optional<String>> key,
+    UnaryOperator<Optional<String>> value,
+    Optional<Map<String, String>> headers,
+    Optional<Boolean> paused,
+    Optional<Owner> owner) {
+  private static final int MAX_CRON_CHARS = 256;
+  private static final int MAX_PERIODS = 10;
+  private static final Set<String> TIME_ZONES = Set.copyOf(ZoneId.getAvailableZoneIds());
+
+  /** Returns a new schedule whose times begin after {@code nowMs}. */
+  Schedule create(String name, Owner creator, long nowMs) {
+    if (!Names.isTopicName(name)) {
+      throw invalid("name", "\"name\" must match " + Names.TOPIC_REGEX);
+    }
+    if (cron.isEmpty() || topic.isEmpty()) {
+      String field = cron.isEmpty() ? "cron" : "topic";
+      throw invalid(field, "\"%s\" is required to create schedule %s".formatted(field, name));
+    }
+    return new Schedule(
+        UUID.randomUUID(),
+        name,
+        owner.orElse(creator),
+        topic.get(),
+        key.apply(Optional.empty()),
+        value.apply(Optional.empty()),
+        headers.orElse(Map.of()),
+        paused.orElse(false),
+        List.of(newPeriod(cron.get(), timeZone.orElse("UTC"), nowMs)));
+  }
+
+  /**
+   * Returns the schedule after a change at {@code nowMs}.
+   *
+   * @param watermarkMs the schedule's watermark, or an earlier one
+   */
+  Schedule applyTo(Schedule before, long watermarkMs, long nowMs) {
+    return new Schedule(
+        before.id(),
+        before.name(),
+        owner.orElse(before.owner()),
+        topic.orElse(before.topic()),
+        key.apply(before.key()),
+        value.apply(before.value()),
+        headers.orElse(before.headers()),
+        paused.orElse(before.paused()),
+        periodsAfter(before, watermarkMs, nowMs));
+  }
+
+  /** A new expression keeps the unpublished times of the old one. A pause drops them. */
+  private List<Period> periodsAfter(Schedule before, long watermarkMs, long nowMs) {
+    Period current = before.currentPeriod();
+    String newCron = cron.orElse(current.cron());
+    String newZone = timeZone.orElse(current.timeZone());
+    boolean isPaused = paused.orElse(before.paused());
+    if (newCron.equals(current.cron())
+        && newZone.equals(current.timeZone())
+        && isPaused == before.paused()) {
+      return before.periods();
+    }
+    if (isPaused || before.paused()) {
+      return List.of(newPeriod(newCron, newZone, nowMs));
+    }
+    // The clock may have been set back.
+    long changeMs = Math.max(nowMs, current.afterMs());
+    List<Period> periods = new ArrayList<>(before.periods());
+    periods.removeLast();
+    periods.add(new Period(current.cron(), current.timeZone(), current.afterMs(), changeMs));
+    periods.removeIf(period -> ScheduleTimes.next(period, watermarkMs).isEmpty());
+    if (periods.size() >= MAX_PERIODS) {
+      throw invalid(
+          "cron",
+          "%d earlier expressions have unpublished times: fix the schedule's error, or pause it"
+              .formatted(periods.size()));
+    }
+    periods.add(newPeriod(newCron, newZone, changeMs));
+    return periods;
+  }
+
+  private static Period newPeriod(String cron, String timeZone, long afterMs) {
+    if (!TIME_ZONES.contains(timeZone)) {
+      throw invalid("time_zone", "\"time_zone\" must be an IANA time zone, such as Europe/Berlin");
+    }
+    if (cron.length() > MAX_CRON_CHARS) {
+      throw invalid("cron", "\"cron\" must have at most " + MAX_CRON_CHARS + " characters");
+    }
+    try {
+      CronExpression.of(cron);
+    } catch (IllegalArgumentException e) {
+      String reason = ServiceError.abbreviate(String.valueOf(e.getMessage()));
+      throw invalid("cron", "\"cron\" is invalid: " + reason);
+    }
+    var period = new Period(cron, timeZone, afterMs, Long.MAX_VALUE);
+    if (ScheduleTimes.next(period, afterMs).isEmpty()) {
+      throw invalid("cron", "\"cron\" matches no time in " + timeZone);
+    }
+    return period;
+  }
+}
