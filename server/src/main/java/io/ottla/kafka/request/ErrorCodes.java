@@ -11,6 +11,14 @@ public final class ErrorCodes {
   private ErrorCodes() {}
 
   /**
+   * Returns the error of ListGroups and ListTransactions. Clients repeat both only after {@code
+   * COORDINATOR_LOAD_IN_PROGRESS}.
+   */
+  public static Errors ofListing(ErrorCode code) {
+    return code.retriable() ? Errors.COORDINATOR_LOAD_IN_PROGRESS : of(code);
+  }
+
+  /**
    * Returns the default Kafka error for a code. The produce, fetch and group handlers use their own
    * errors where the client must find another broker.
    */

@@ -1,9 +1,12 @@
 package io.ottla.kafka.request;
 
 import io.ottla.cluster.api.BrokerEndpoint;
+import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.serving.listener.ExtraListener;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -47,6 +50,33 @@ public record ListenerBroker(ServingCluster cluster, int brokerId, int listener)
                   && !endpoints.runningLocalBrokers().contains(controller.getAsInt());
             })
         .isPresent();
+  }
+
+  /**
+   * Returns the numbers of the data groups whose coordinators run on this broker. Clients join the
+   * listings of all brokers, so each other coordinator must be on a broker that they can ask.
+   * Blocks on a read barrier for each coordinator.
+   *
+   * @throws ServiceException {@code NO_LEADER} if any coordinator has no such confirmed leader
+   */
+  public List<Integer> coordinatedDataGroups() {
+    long startNanos = System.nanoTime();
+    List<Integer> coordinated = new ArrayList<>();
+    for (int number = 1; number <= cluster.coordinatorCount(); number++) {
+      boolean isConfirmed = cluster.dataGroup(number).leaderReader(startNanos).isPresent();
+      Optional<Integer> leader = leaderOf(number).map(Leadership::brokerId);
+      if (!isConfirmed || leader.filter(id -> id == brokerId || isReachable(id)).isEmpty()) {
+        throw DataGroup.noLeader(number);
+      }
+      if (leader.get() == brokerId) {
+        coordinated.add(number);
+      }
+    }
+    return coordinated;
+  }
+
+  private boolean isReachable(int id) {
+    return endpoints().stream().anyMatch(broker -> broker.id() == id && broker.isReachable());
   }
 
   /** Returns whether this broker is currently the leader of the data group. */

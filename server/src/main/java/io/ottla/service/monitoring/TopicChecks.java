@@ -30,10 +30,11 @@ final class TopicChecks {
 
   /** Checks the topics of one cluster that the resolver may describe. Blocks for their leaders. */
   static List<HealthProblem> check(Cluster cluster, ProblemScope scope, TopicResolver resolver) {
-    List<HealthProblem> problems = new ArrayList<>(transactionProblems(cluster, resolver));
     if (!ClusterChecks.hasAllLeaders(cluster)) {
-      problems.add(notChecked(cluster));
-    } else if (resolver.authorization().permissions().allowsEverywhere(Action.OPERATE)) {
+      return List.of(notChecked(cluster));
+    }
+    List<HealthProblem> problems = new ArrayList<>(transactionProblems(cluster, resolver));
+    if (resolver.authorization().permissions().allowsEverywhere(Action.OPERATE)) {
       problems.addAll(erasureProblems(cluster, scope));
     }
     return problems;

@@ -1,16 +1,13 @@
 package io.ottla.service.transaction;
 
-import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderQuery.ReportTransactions;
 import io.ottla.cluster.api.LeaderQuery.TransactionReport;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
-import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.platform.time.ClockReading;
 import io.ottla.state.transaction.TransactionalId;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -46,19 +43,13 @@ public record DescribeTransactions(TopicResolver resolver) {
    * Returns the open transactions, oldest first. Includes a transaction if the principal may see
    * its id or at least one of its topics.
    *
-   * @throws ServiceException if a data group has a leader that fails the call
+   * @throws ServiceException if a data group has no leader, or its leader fails the call
    */
   public List<TransactionDescription> list(ServingCluster cluster) {
-    List<TransactionReport> reports = new ArrayList<>();
-    for (DataGroup group : cluster.dataGroups()) {
-      try {
-        reports.add(group.queryLeader(new ReportTransactions(false)));
-      } catch (ServiceException e) {
-        if (e.code() != ErrorCode.NO_LEADER) {
-          throw e;
-        }
-      }
-    }
+    List<TransactionReport> reports =
+        cluster.dataGroups().stream()
+            .map(group -> group.queryLeader(new ReportTransactions(false)))
+            .toList();
     return describe(cluster, reports);
   }
 

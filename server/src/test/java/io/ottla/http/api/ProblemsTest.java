@@ -141,6 +141,7 @@ class ProblemsTest {
       assertThat(codes("cluster=c10&type=queue&name=down")).containsExactly("not_checked");
       assertThat(codes("cluster=c10&type=group")).containsExactly("not_checked");
       assertThat(codes("cluster=c1")).doesNotContain("not_checked", "broker_down");
+      assertThat(api.get("/transaction?cluster=c10").text()).contains("no_leader");
       awaitProblem("cluster_unavailable", api, "c10");
       awaitProblem("broker_down", api, "c10");
       awaitProblem("not_checked", api, "c10");

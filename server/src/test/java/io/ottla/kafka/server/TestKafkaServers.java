@@ -58,7 +58,7 @@ public final class TestKafkaServers {
 
   private static <T extends ApiMessage> Api<T> withShapeCheck(Api<T> api) {
     Handler<T> handler = call -> checked(api.handler().handle(call));
-    return Api.of(api.key(), api.minVersion(), api.maxVersion(), handler);
+    return Api.of(api.key(), api.minVersion(), api.maxVersion(), handler).withErrors(api.errors());
   }
 
   private static Response checked(Response response) {

@@ -7,10 +7,12 @@ import static io.ottla.service.coordinator.ConsumerFixture.LONG_WAIT;
 import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.service.consumer.ConsumerSettings;
 import io.ottla.service.consumer.Consumers;
+import io.ottla.service.consumer.kafka.CoordinatedGroups;
 import io.ottla.service.consumer.poll.PollResult;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
@@ -74,6 +76,21 @@ class CoordinatorLeaderChangeTest {
           assertThat(texts(fixture.poll(fixture.nextPoll(id)))).isEmpty();
           fixture.publish("t", 0, "c");
         });
+  }
+
+  @Test
+  void listingAndDescriptionOmitNoGroup() {
+    fixture.poll(Poll.subscribe("t").withGroup("g"));
+    var groups = new CoordinatedGroups(faultyDirectory, faultyDirectory, fixture.coordinators);
+    ServingCluster cluster = faultyDirectory.cluster(Optional.empty());
+
+    failEachLeaderLookup(
+        () -> groups.list(cluster, 1),
+        listed ->
+            assertThat(listed).extracting(group -> group.persisted().name()).containsExactly("g"));
+    failEachLeaderLookup(
+        () -> groups.describe(cluster, "g"),
+        group -> assertThat(group.persisted().members()).hasSize(1));
   }
 
   @Test

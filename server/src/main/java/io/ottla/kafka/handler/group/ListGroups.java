@@ -1,11 +1,12 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
+import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.queue.ServedQueue;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,22 +25,22 @@ import org.apache.kafka.common.requests.ListGroupsResponse;
 final class ListGroups implements Handler<ListGroupsRequestData> {
   @Override
   public Response handle(Call<ListGroupsRequestData> call) {
+    ServingCluster cluster = call.broker().cluster();
+    if (!cluster.awaitCurrentView()) {
+      throw cluster.staleViewError().exception();
+    }
+    List<Integer> dataGroups = call.broker().coordinatedDataGroups();
     List<ListedGroup> listings = new ArrayList<>();
-    for (DataGroup dataGroup : call.broker().cluster().dataGroups()) {
-      if (call.broker().isLeaderOf(dataGroup.number())) {
-        List<CoordinatedGroup> groups =
-            call.services()
-                .coordinatedGroups(call.permissions())
-                .list(call.broker().cluster(), dataGroup.number());
-        call.budget().reserveElements(groups.size());
-        groups.stream().map(ListGroups::toListing).forEach(listings::add);
-      }
+    for (int dataGroup : dataGroups) {
+      List<CoordinatedGroup> groups =
+          call.services().coordinatedGroups(call.permissions()).list(cluster, dataGroup);
+      call.budget().reserveElements(groups.size());
+      groups.stream().map(ListGroups::toListing).forEach(listings::add);
     }
     for (ServedQueue queue :
-        call.services()
-            .queues(call.permissions(), Action.DESCRIBE)
-            .listCached(call.broker().cluster())) {
-      if (GroupErrors.checkCoordinator(call.broker(), queue.queue().name()).isEmpty()) {
+        call.services().queues(call.permissions(), Action.DESCRIBE).listCached(cluster)) {
+      if (dataGroups.contains(
+          GroupCoordinators.dataGroupOf(cluster, queue.queue().name()).number())) {
         call.budget().step();
         call.budget().reserveElements(1);
         String state =

@@ -50,7 +50,8 @@ public final class TransactionApis {
         Api.of(ApiKeys.ADD_PARTITIONS_TO_TXN, 0, 3, TransactionApis::addPartitions),
         Api.of(ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, TransactionApis::addOffsets),
         Api.of(ApiKeys.END_TXN, 0, 5, TransactionApis::endTxn),
-        Api.ofListing(ApiKeys.LIST_TRANSACTIONS, 0, 2, TransactionLists::list),
+        Api.ofListing(ApiKeys.LIST_TRANSACTIONS, 0, 2, TransactionLists::list)
+            .withErrors(ErrorCodes::ofListing),
         Api.ofListing(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, TransactionLists::describe));
   }
 

@@ -52,8 +52,11 @@ final class TransactionLists {
     Set<String> stateFilters = new HashSet<>(request.stateFilters());
     Set<Long> producerIdFilters = new HashSet<>(request.producerIdFilters());
     var states =
-        cluster.dataGroups().stream()
-            .flatMap(group -> tableIfLeader(call, group).stream())
+        call.broker().coordinatedDataGroups().stream()
+            .map(
+                number ->
+                    tableIfLeader(call, cluster.dataGroup(number))
+                        .orElseThrow(() -> DataGroup.noLeader(number)))
             .flatMap(table -> table.all().stream())
             .filter(id -> service.canDescribe(cluster, id.name()))
             .filter(

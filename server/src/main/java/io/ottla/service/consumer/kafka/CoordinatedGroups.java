@@ -1,6 +1,8 @@
 package io.ottla.service.consumer.kafka;
 
 import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicResolver;
 import io.ottla.platform.result.ErrorCode;
@@ -58,16 +60,20 @@ public final class CoordinatedGroups {
         runtime.decide(context -> context.classic().describeAll(context.nowMs())).value();
     SortedMap<String, Group> persisted = new TreeMap<>();
     classic.keySet().forEach(name -> persisted.put(name, Group.empty(name)));
-    runtime
+    appliedGroups(cluster, runtime, dataGroup)
         .groups()
-        .map(GroupView::groups)
-        .orElse(List.of())
         .forEach(group -> persisted.put(group.name(), group));
     AuthorizationContext authorization = describeResolver.authorization();
     persisted.keySet().removeIf(name -> !authorization.allowsGroup(cluster, name));
     return combine(runtime, persisted.values(), classic).stream()
         .filter(group -> !group.isAbsent() && group.persisted().isListed())
         .toList();
+  }
+
+  private static GroupView appliedGroups(
+      ServingCluster cluster, CoordinatorRuntime runtime, int dataGroup) {
+    return LeaderRetry.call(
+        cluster, () -> runtime.groups().orElseThrow(() -> DataGroup.noLeader(dataGroup)));
   }
 
   /** Adds the state that only the coordinator's memory has. */
@@ -113,7 +119,9 @@ public final class CoordinatedGroups {
     CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
     ClassicDescription classic =
         runtime.decide(context -> context.classic().describe(name, context.nowMs())).value();
-    Group persisted = runtime.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
+    int dataGroup = GroupCoordinators.dataGroupOf(name, cluster.coordinatorCount());
+    Group persisted =
+        appliedGroups(cluster, runtime, dataGroup).group(name).orElse(Group.empty(name));
     CoordinatedGroup group = combine(runtime, List.of(persisted), Map.of(name, classic)).getFirst();
     if (group.isAbsent()) {
       throw new ServiceException(

@@ -2831,7 +2831,7 @@ paths:
         - $ref: '#/components/parameters/Cursor'
       responses:
         '200':
-          description: The open transactions, by cluster and transactional id. Those of data groups without a leader are omitted.
+          description: The open transactions, by cluster and transactional id.
           content:
             application/json:
               schema: {$ref: '#/components/schemas/OpenTransactions'}
