@@ -33,7 +33,7 @@ class ScaleIT {
   @RegisterExtension
   static final ConsoleExtension console =
       ConsoleExtension.of(
-          () -> ConsoleServer.start(List.of("-Xmx1g"))); // heap for over 10,000 partitions
+          () -> ConsoleServer.start(List.of("-Xmx2g"))); // heap for over 10,000 partitions
 
   /** A request that is expected to succeed. */
   private interface Request {

@@ -345,7 +345,7 @@ class HostileEventsIT {
 
   /** Many partitions and a queue on them occupy the heap meanwhile. */
   private void runAtOnce(List<Callable<?>> clients) throws Exception {
-    api.post("/topic", Api.object().put("name", "wide").put("partitions", 600)).expect(201);
+    api.post("/topic", Api.object().put("name", "wide").put("partitions", 450)).expect(201);
     api.post("/queue", subscription("wide")).expect(201);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<?> result : clients.stream().map(threads::submit).toList()) {

@@ -58,8 +58,8 @@ public record MemoryBudget(
   /** Maximum footprint of an incoming webhook on three replicas, with its recent rejections. */
   private static final int INCOMING_WEBHOOK_BYTES = 20 * 1024;
 
-  /** Footprint of one partition replica: its log, file names and indexes. */
-  private static final int PARTITION_REPLICA_BYTES = 3 * 1024;
+  /** Footprint of one partition replica: its log, file names, indexes and empty window of ids. */
+  private static final int PARTITION_REPLICA_BYTES = 4 * 1024;
 
   /**
    * Footprint of a queue's state in one partition replica, without unfinished events. A queue that

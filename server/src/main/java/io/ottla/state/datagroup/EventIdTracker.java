@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  *       #checkLimit} rejects the ids that a topic's share has no space for.
  *   <li>The state is deterministic, because the time, the limit and the minimum windows all come
  *       from the applied entries.
- *   <li>No window is empty.
+ *   <li>No window is empty. Only its ids count toward the limit. The rest belongs to the footprint
+ *       of its partition, because it cannot be evicted, and many windows would leave no space.
  * </ul>
  *
  * <h2>Threads</h2>
@@ -50,11 +51,6 @@ public final class EventIdTracker {
 
   /** How long expired ids may linger, so that they are evicted in bulk. */
   static final long GRACE_MS = Duration.ofMinutes(1).toMillis();
-
-  /**
-   * The heap overhead of a window in addition to its ids: its objects and partially filled chunks.
-   */
-  private static final int WINDOW_OVERHEAD_BYTES = 1024;
 
   private static final long SECOND_MS = 1000;
 
@@ -151,7 +147,7 @@ public final class EventIdTracker {
   /** Returns the usage that eviction cannot free, once the given partition has a window. */
   private long unevictableBytes(PartitionId partition) {
     long windowCount = (long) windows.size() + (windows.containsKey(partition) ? 0 : 1);
-    return protectedBytes().used() + windowCount * (WINDOW_OVERHEAD_BYTES + bytesOf(1));
+    return protectedBytes().used() + bytesOf(windowCount);
   }
 
   private UsageCounter protectedBytes() {
@@ -263,9 +259,8 @@ public final class EventIdTracker {
    * a busy topic does not shorten the window of a quiet one (max-min fairness).
    */
   synchronized void enforceLimit() {
-    long bytesForIds =
-        limits.get().of(StateKind.EVENT_IDS) - (long) windows.size() * WINDOW_OVERHEAD_BYTES;
-    int maxIds = Math.clamp(bytesForIds / IdWindow.HEAP_BYTES_PER_ID, 1, Integer.MAX_VALUE);
+    long limitBytes = limits.get().of(StateKind.EVENT_IDS);
+    int maxIds = Math.clamp(limitBytes / IdWindow.HEAP_BYTES_PER_ID, 1, Integer.MAX_VALUE);
     if (idCount <= maxIds) {
       return;
     }
@@ -343,10 +338,7 @@ public final class EventIdTracker {
   synchronized void reportUsage(UsageReport report) {
     windows.forEach(
         (partition, window) ->
-            report.add(
-                StateKind.EVENT_IDS,
-                holderOf(partition),
-                WINDOW_OVERHEAD_BYTES + bytesOf(window.size())));
+            report.add(StateKind.EVENT_IDS, holderOf(partition), bytesOf(window.size())));
   }
 
   /**

@@ -33,8 +33,8 @@ import java.util.stream.LongStream;
  * the apply thread; any thread may read it.
  */
 public final class PartitionReplica {
-  /** The footprint of a partition, without its segments and producers. */
-  static final int HEAP_BYTES = 3 * 1024;
+  /** The footprint of a partition, without its segments, producers and event ids. */
+  static final int HEAP_BYTES = 4 * 1024;
 
   private final PartitionMetadata metadata;
   private final PartitionLog log;

@@ -43,7 +43,7 @@ class MemoryBudgetTest {
 
     assertThat(budget.maxBrokers()).isEqualTo(9);
     assertThat(budget.connections()).isBetween(2_700, 2_750);
-    assertThat(budget.partitionReplicas() / 3).isBetween(2_950, 3_000);
+    assertThat(budget.partitionReplicas() / 3).isBetween(2_200, 2_250);
   }
 
   @Test

@@ -40,7 +40,7 @@ class EventIdTrackerTest {
   private static final int PARTITIONS = 3;
   private static final int MAX_IDS = 200;
   private static final long MIN_WINDOW_MS = 10_000;
-  private static final int LIMIT_BYTES = MAX_IDS * IdWindow.HEAP_BYTES_PER_ID + PARTITIONS * 1024;
+  private static final int LIMIT_BYTES = MAX_IDS * IdWindow.HEAP_BYTES_PER_ID;
 
   private final long seed = Seeds.current();
   private final List<Entry> journal = new ArrayList<>();
@@ -271,7 +271,7 @@ class EventIdTrackerTest {
   @Test
   void rateThatFitsTheShareIsNeverRejectedAndKeepsSevenEighthsOfTheIds() throws IOException {
     int capacity = 2_000;
-    setLimit(capacity * IdWindow.HEAP_BYTES_PER_ID + 1024 + IdWindow.HEAP_BYTES_PER_ID);
+    setLimit((capacity + 1) * IdWindow.HEAP_BYTES_PER_ID);
     int idsPerSecond = (int) (capacity * 8 / 9 / (MIN_WINDOW_MS / 1000 + 1));
 
     for (int second = 1; second <= 100; second++) {
@@ -297,6 +297,17 @@ class EventIdTrackerTest {
     }
 
     assertThat(append(0, newIds(10)).appended()).isNotNull();
+  }
+
+  @Test
+  void partitionsWhoseIdsAreOldLeaveSpaceForNewIds() throws IOException {
+    for (int partition = PARTITIONS; partition < MAX_IDS / 4; partition++) {
+      createPartition(partition);
+      append(partition, newIds(1));
+      nowMs += MIN_WINDOW_MS + 1000;
+    }
+
+    assertThat(append(0, newIds(MAX_IDS / 2)).appended()).isNotNull();
   }
 
   @Test
