@@ -3,6 +3,7 @@ package io.ottla.service.queue;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.JobHistory;
 import io.ottla.state.queue.JobHistory.Entry;
+import io.ottla.state.queue.JobOutcome;
 import io.ottla.state.queue.JobState;
 import io.ottla.storage.record.DueTime;
 import java.time.Instant;
@@ -13,8 +14,10 @@ import java.util.Optional;
  * An event together with its state in a queue. Immutable.
  *
  * @param history the entries that the queue still has for it, oldest first
+ * @param outcome present unless it is unfinished or a dead letter
  */
-public record Job(QueueEvent event, JobState state, List<Entry> history) {
+public record Job(
+    QueueEvent event, JobState state, List<Entry> history, Optional<JobOutcome> outcome) {
   /**
    * Returns when a waiting job is due. Empty if the queue knows only that it is due already, or if
    * the job has no attempt left, so that a take will dead-letter it.

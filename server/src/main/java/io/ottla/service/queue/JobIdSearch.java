@@ -3,6 +3,8 @@ package io.ottla.service.queue;
 import io.ottla.cluster.api.Candidates;
 import io.ottla.cluster.api.Candidates.Range;
 import io.ottla.cluster.serving.append.Event;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.queue.DeliveryRange;
@@ -22,9 +24,13 @@ import java.util.TreeSet;
  * Finds jobs by the id in their records, independently of the deduplication window. It intersects
  * the unfinished, dead and recently cancelled jobs with the candidates of the key index, and lets
  * each side skip ahead in the other. Neither a long backlog nor the finished jobs of an id are thus
- * read. Confined to one request's thread.
+ * read. {@link #findLatest} instead searches backwards through the log. Confined to one request's
+ * thread.
  */
 final class JobIdSearch {
+  /** The number of offsets that a backward search reads in a row, in their stored order. */
+  private static final int OFFSETS_PER_STEP = 1000;
+
   private final JobReader reader;
   private final byte[] id;
   private final int limit;
@@ -57,6 +63,58 @@ final class JobIdSearch {
     var search = new JobIdSearch(reader, id, limit);
     search.run();
     return search.found;
+  }
+
+  /**
+   * Returns the highest offset, from the given one on, whose event has an id. It passes over
+   * corrupt events, and ends at one that the bucket cannot supply now; see {@link
+   * JobReader#trySkip}.
+   *
+   * @param deadlineNanos from this {@link System#nanoTime} on, it fails with {@code NOT_READY}
+   *     instead of reading offsets that the index has yet to cover
+   */
+  static Optional<Long> findLatest(JobReader reader, byte[] id, long fromOffset, long deadlineNanos)
+      throws IOException {
+    try {
+      return new JobIdSearch(reader, id, 1).searchBackwards(fromOffset, deadlineNanos);
+    } catch (IOException e) {
+      if (!reader.trySkip(e)) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+  }
+
+  private Optional<Long> searchBackwards(long fromOffset, long deadlineNanos) throws IOException {
+    LogOffsets offsets = reader.offsets();
+    long startOffset = Math.max(fromOffset, offsets.logStartOffset());
+    long endOffset = offsets.lastStableOffset();
+    while (startOffset < endOffset && found.isEmpty()) {
+      Range range = candidates.last(reader.partition.reader(endOffset - 1), startOffset, endOffset);
+      if (range.toOffset() - range.fromOffset() > OFFSETS_PER_STEP
+          && !range.isIndexed()
+          && System.nanoTime() - deadlineNanos >= 0) {
+        throw new ServiceException(ErrorCode.NOT_READY, "the topic's ids are being indexed");
+      }
+      endOffset = Math.max(range.fromOffset(), range.toOffset() - OFFSETS_PER_STEP);
+      for (long offset = endOffset; offset < range.toOffset(); offset++) {
+        addIfItHasTheId(offset);
+      }
+    }
+    return found.reversed().stream().findFirst();
+  }
+
+  /** Returns false if the event is corrupt. */
+  private boolean addIfItHasTheId(long offset) throws IOException {
+    try {
+      StoredRecord record = reader.recordAt(offset);
+      if (record != null && Arrays.equals(Event.storedId(record.headers()), id)) {
+        found.add(offset);
+      }
+      return true;
+    } catch (CorruptBatchException e) {
+      return false;
+    }
   }
 
   private void run() throws IOException {
@@ -99,12 +157,9 @@ final class JobIdSearch {
       return;
     }
     try {
-      StoredRecord record = reader.recordAt(offset);
-      if (record != null && Arrays.equals(Event.storedId(record.headers()), id)) {
-        found.add(offset);
+      if (!addIfItHasTheId(offset)) {
+        reader.noteUnreadable(offset);
       }
-    } catch (CorruptBatchException e) {
-      reader.noteUnreadable(offset);
     } catch (IOException e) {
       if (!reader.trySkip(e)) {
         throw e;

@@ -8,9 +8,11 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.service.fetch.reader.DecodedBatch;
 import io.ottla.service.fetch.reader.RecentBatches;
+import io.ottla.state.partition.LogOffsets;
 import io.ottla.state.queue.JobPage;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.JobState;
+import io.ottla.state.queue.JobStatus;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.StoredRecord;
@@ -19,6 +21,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -52,24 +55,43 @@ final class JobReader {
     return LeaderRetry.call(partition.cluster(), () -> partition.queryOrError(query));
   }
 
-  /** Returns the job at an offset, or empty if there is no committed event. */
+  /** Returns the job at an offset, or empty if it has no event, or one that the queue never had. */
   Optional<Job> find(long offset) throws IOException {
-    JobPage page = page(Optional.empty(), offset, offset + 1);
-    if (page.nextOffset() <= offset) {
+    JobStatus status = statusAt(offset).orElse(null);
+    if (status == null) {
       return Optional.empty();
     }
-    if (!page.jobs().isEmpty()) {
-      return read(page, page.jobs().getFirst(), offset);
-    }
+    boolean hasLeft = status.outcome().isPresent();
     // A deleted record can still be in the cache, or share its batch with remaining ones.
-    long startOffset = LeaderRetry.call(partition.cluster(), partition::offsets).logStartOffset();
-    return offset < startOffset ? Optional.empty() : read(page, page.finishedAt(offset), offset);
+    StoredRecord record = hasLeft && offset < offsets().logStartOffset() ? null : recordAt(offset);
+    if (record == null || (hasLeft && isBeingErased(record)) || !matches(status.filter(), record)) {
+      return Optional.empty();
+    }
+    var event = new QueueEvent(partition, record, status.job().range());
+    return Optional.of(new Job(event, status.job().state(), status.history(), status.outcome()));
   }
 
   /** Returns the state of the job at an offset, without reading its event. */
   JobState stateAt(long offset) {
-    JobPage page = page(Optional.empty(), offset, offset + 1);
-    return (page.jobs().isEmpty() ? page.finishedAt(offset) : page.jobs().getFirst()).state();
+    return statusAt(offset).map(status -> status.job().state()).orElse(JobState.FINISHED);
+  }
+
+  private Optional<JobStatus> statusAt(long offset) {
+    matcher.beginPage();
+    var query = new QueueQuery.DescribeJob(offset);
+    return LeaderRetry.call(partition.cluster(), () -> partition.queryOrError(query)).stream()
+        .findFirst();
+  }
+
+  LogOffsets offsets() {
+    return LeaderRetry.call(partition.cluster(), partition::offsets);
+  }
+
+  /** Takes and scans pass over such a record of the current batch, and record no outcome. */
+  private boolean isBeingErased(StoredRecord record) {
+    int leaderEpoch = Objects.requireNonNull(batch).leaderEpoch();
+    return partition.cluster().view().erasures().runningIn(partition.topic().id()).stream()
+        .anyMatch(erasure -> erasure.covers(partition.id().partition(), leaderEpoch, record));
   }
 
   /** Returns those of the offsets that have an unfinished job, without reading any event. */
@@ -90,14 +112,12 @@ final class JobReader {
   /** Reads one job of a range. Empty if it has no event, or one that the filter excludes. */
   Optional<Job> read(JobPage page, JobRange range, long offset) throws IOException {
     StoredRecord record = recordAt(offset);
-    boolean mayBeFiltered =
-        range.state() == JobState.UNSCANNED
-            || (range.state() == JobState.FINISHED && page.historyOf(offset).isEmpty());
-    if (record == null || (mayBeFiltered && !matchesFilter(record))) {
+    String filter = partition.queue().settings().filter().orElse("");
+    if (record == null || (range.state() == JobState.UNSCANNED && !matches(filter, record))) {
       return Optional.empty();
     }
     var event = new QueueEvent(partition, record, range.range());
-    return Optional.of(new Job(event, range.state(), page.historyOf(offset)));
+    return Optional.of(new Job(event, range.state(), page.historyOf(offset), Optional.empty()));
   }
 
   /** Returns null if the record was deleted or its transaction was aborted. */
@@ -151,9 +171,8 @@ final class JobReader {
     return bucketError;
   }
 
-  private boolean matchesFilter(StoredRecord record) throws IOException {
-    Optional<String> text = partition.queue().settings().filter();
-    return text.isEmpty()
-        || matcher.matches(Filter.compile(text.get()), partition.topic().name(), record);
+  private boolean matches(String filter, StoredRecord record) throws IOException {
+    return filter.isEmpty()
+        || matcher.matches(Filter.compile(filter), partition.topic().name(), record);
   }
 }

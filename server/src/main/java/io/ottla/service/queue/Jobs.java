@@ -38,6 +38,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedSet;
 
 /**
  * Finds and changes the jobs that a request names, in a queue on which the caller has been
@@ -48,6 +50,9 @@ public final class Jobs {
   public static final int MAX_SELECTED = 1000;
 
   private static final Duration TRANSACTION_WAIT = Duration.ofSeconds(3);
+
+  /** How long a search for finished jobs may read events whose ids are not indexed yet. */
+  private static final Duration UNINDEXED_SEARCH_TIME = Duration.ofSeconds(5);
 
   private final RecentBatches batchCache = new RecentBatches();
 
@@ -69,7 +74,7 @@ public final class Jobs {
     /** Returns the error for an absent job, which says which jobs were skipped. */
     private ServiceException notFound() {
       if (unreadable.isEmpty()) {
-        return Jobs.notFound();
+        return bucketError.map(ServiceError::exception).orElseGet(Jobs::notFound);
       }
       String text = "no readable job has this id, and " + UnreadableJobs.describe(unreadable);
       return bucketError
@@ -109,18 +114,34 @@ public final class Jobs {
   }
 
   /**
+   * Like {@link #find}, but an id without an unfinished job also selects its latest job in each
+   * partition. That fails with {@code NOT_READY} while a large log is being indexed.
+   */
+  public Selection describe(ServedQueue queue, Named selector, ReadLimits limits) {
+    return find(queue, selector, limits, true);
+  }
+
+  /**
    * Returns at least one job, or fails with {@code JOB_NOT_FOUND}. If the job could be behind an
    * open transaction, waits a few seconds for that to end, and then fails with {@code
    * TRANSACTION_OPEN}. A search for an id skips the jobs that it cannot read. If it finds no other
    * while the bucket is unavailable, it fails with {@code BUCKET_UNAVAILABLE}.
    */
-  public Selection find(ServedQueue queue, Named selector, ReadLimits limits) {
-    Selection found = selectAll(queue, selector, limits);
+  private Selection find(ServedQueue queue, Named selector, ReadLimits limits) {
+    return find(queue, selector, limits, false);
+  }
+
+  private Selection find(ServedQueue queue, Named selector, ReadLimits limits, boolean addsLatest) {
+    Selection found = selectAll(queue, selector, limits, OptionalLong.empty());
     // An id may have been used again since its earlier job was cancelled or dead-lettered.
     if (found.jobs().stream()
         .noneMatch(job -> job.state().isUnfinished() || selector instanceof ByPosition)) {
       queue.partitions().forEach(Jobs::awaitStable);
-      found = selectAll(queue, selector, limits);
+      OptionalLong deadlineNanos =
+          addsLatest
+              ? OptionalLong.of(System.nanoTime() + UNINDEXED_SEARCH_TIME.toNanos())
+              : OptionalLong.empty();
+      found = selectAll(queue, selector, limits, deadlineNanos);
     }
     if (found.jobs().isEmpty()) {
       throw found.notFound();
@@ -128,7 +149,9 @@ public final class Jobs {
     return found;
   }
 
-  private Selection selectAll(ServedQueue queue, Named selector, ReadLimits limits) {
+  /** With a deadline, an id also selects its latest job; see {@link JobIdSearch#findLatest}. */
+  private Selection selectAll(
+      ServedQueue queue, Named selector, ReadLimits limits, OptionalLong deadlineNanos) {
     List<Job> jobs = new ArrayList<>();
     var matcher = new JobMatcher(queue.cluster());
     var collector =
@@ -141,7 +164,10 @@ public final class Jobs {
     for (QueuePartition partition : queue.partitions()) {
       JobReader reader =
           readAndCollect(
-              partition, matcher, collector, each -> select(each, selector, collector, jobs));
+              partition,
+              matcher,
+              collector,
+              each -> select(each, selector, deadlineNanos, collector, jobs));
       reader.unreadable().ifPresent(unreadable::add);
       bucketError = bucketError.or(reader::bucketError);
     }
@@ -150,11 +176,15 @@ public final class Jobs {
 
   /** Adds the selected jobs of one partition to a list. The reader then knows what it skipped. */
   private JobReader select(
-      JobReader reader, Named selector, RecordCollector collector, List<Job> jobs)
+      JobReader reader,
+      Named selector,
+      OptionalLong deadlineNanos,
+      RecordCollector collector,
+      List<Job> jobs)
       throws IOException {
     Collection<Long> offsets =
         switch (selector) {
-          case ById(String id) -> JobIdSearch.find(reader, id.getBytes(UTF_8), MAX_SELECTED + 1);
+          case ById(String id) -> findById(reader, id.getBytes(UTF_8), deadlineNanos);
           case ByPosition positions -> positions.offsetsIn(reader.partition);
         };
     ServiceError tooMany =
@@ -164,18 +194,30 @@ public final class Jobs {
     if (offsets.size() > MAX_SELECTED) {
       throw tooMany.exception();
     }
+    boolean includesFinished = selector instanceof ByPosition || deadlineNanos.isPresent();
     for (long offset : offsets) {
       if (reader.matcher.isLimitReached()) {
         throw tooMany.exception();
       }
       Job job = reader.find(offset).orElse(null);
-      if (job != null && (job.state() != JobState.FINISHED || selector instanceof ByPosition)) {
+      if (job != null && (job.state() != JobState.FINISHED || includesFinished)) {
         if (!collect(job, collector, jobs)) {
           throw (jobs.isEmpty() ? RecordCollector.memoryExhaustedError() : tooMany).exception();
         }
       }
     }
     return reader;
+  }
+
+  private static SortedSet<Long> findById(JobReader reader, byte[] id, OptionalLong deadlineNanos)
+      throws IOException {
+    SortedSet<Long> offsets = JobIdSearch.find(reader, id, MAX_SELECTED + 1);
+    if (deadlineNanos.isPresent()) {
+      long fromOffset = offsets.isEmpty() ? 0 : offsets.last() + 1;
+      JobIdSearch.findLatest(reader, id, fromOffset, deadlineNanos.getAsLong())
+          .ifPresent(offsets::add);
+    }
+    return offsets;
   }
 
   /** Adds a job with its decoded value to a list, and returns false if it does not fit. */
@@ -186,7 +228,7 @@ public final class Jobs {
       return false;
     }
     var event = new QueueEvent(job.event().partition(), record, job.event().range());
-    return jobs.add(new Job(event, job.state(), job.history()));
+    return jobs.add(new Job(event, job.state(), job.history(), job.outcome()));
   }
 
   /** Waits until the events that the partition has now are below its last stable offset. */
@@ -481,7 +523,7 @@ public final class Jobs {
   private static ServiceException notFound() {
     return new ServiceException(
         ErrorCode.JOB_NOT_FOUND,
-        "the queue has no such job: it has finished, was cancelled, or never existed");
+        "the queue has no such job: it never had the event, the event was deleted, or the job has finished and cannot be changed");
   }
 
   /** Runs a read that collects jobs, and repeats it if the first job had to wait for memory. */

@@ -1,6 +1,7 @@
 package io.ottla.state.queue;
 
 import io.ottla.platform.codec.Kind;
+import java.util.List;
 
 /**
  * Removes the unfinished jobs and dead letters at the offsets {@code [first, end)} from all queues
@@ -24,6 +25,7 @@ public record GiveUp(long first, long end, long timeMs) implements QueueCommand 
     long count = state.removeWithin(index, first, end);
     if (count > 0) {
       state.expired += count;
+      state.outcomes.record(JobOutcome.UNKNOWN, List.of(DeliveryRange.unleased(first, end, 0, 0)));
       state.lastLossMs = Math.max(timeMs, nowMs);
     }
   }

@@ -30,17 +30,6 @@ public record JobPage(List<JobRange> jobs, List<Entry> history, long nextOffset,
         .toList();
   }
 
-  /** Describes a job that the queue no longer tracks, as far as its history allows. */
-  public JobRange finishedAt(long offset) {
-    List<Entry> entries = historyOf(offset);
-    boolean isCancelled =
-        !entries.isEmpty() && entries.getLast().type() == JobHistory.Type.CANCELLED;
-    int deliveries = entries.isEmpty() ? 0 : entries.getLast().delivery();
-    return new JobRange(
-        isCancelled ? JobState.CANCELLED : JobState.FINISHED,
-        DeliveryRange.unleased(offset, offset + 1, deliveries, 0));
-  }
-
   /** Returns the ranges of the jobs and of the cancellations in the history, by first offset. */
   public List<DeliveryRange> trackedOrCancelled() {
     Stream<DeliveryRange> cancelled =

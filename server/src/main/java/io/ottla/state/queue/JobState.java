@@ -18,9 +18,9 @@ public enum JobState {
   /** Not yet examined by a queue that has a filter or is ordered by key. */
   UNSCANNED,
   DEAD,
-  /** Cancelled, for as long as the {@link JobHistory} has that entry. */
+  /** Has left the queue with the outcome {@link JobOutcome#CANCELLED}. */
   CANCELLED,
-  /** No longer or never tracked by the queue, usually because it was accepted. */
+  /** Has left the queue with another {@link JobOutcome}. */
   FINISHED;
 
   /** Returns whether the job awaits a delivery, so that it can be rescheduled. */

@@ -3,6 +3,7 @@ package io.ottla.state.queue;
 import io.ottla.state.queue.JobPage.JobRange;
 import io.ottla.state.queue.QueueCommand.ChangeJob;
 import io.ottla.state.queue.QueueResult.ChangeJobResult;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -97,6 +98,7 @@ final class JobUpdate {
     state.onFinished(job);
     state.unblock();
     state.cancelled++;
+    state.outcomes.record(JobOutcome.CANCELLED, List.of(job));
     state.history.add(JobHistory.Type.CANCELLED, job, view.nowMs, "");
   }
 

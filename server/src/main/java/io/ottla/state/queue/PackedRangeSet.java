@@ -306,9 +306,11 @@ final class PackedRangeSet {
     return page.isPresent();
   }
 
-  /** Removes the lowest page, if there is one, and returns the number of its events. */
-  long evictLowest() {
-    return index.byOffset.isEmpty() ? 0 : unlink(index.byOffset.firstEntry().getValue()).eventCount;
+  /** Removes the lowest page, if there is one, and returns its ranges. */
+  List<DeliveryRange> removeLowestPage() {
+    return index.byOffset.isEmpty()
+        ? List.of()
+        : unlink(index.byOffset.firstEntry().getValue()).ranges();
   }
 
   long eventCount() {

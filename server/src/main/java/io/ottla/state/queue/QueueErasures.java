@@ -209,10 +209,11 @@ public final class QueueErasures {
     removed.forEach(state::onFinished);
     state.unblock();
     state.cancelled += removed.size();
-    removeChanges(state, removed);
+    onCancelled(state, removed);
   }
 
-  private static void removeChanges(QueueState state, List<DeliveryRange> cancelled) {
+  private static void onCancelled(QueueState state, List<DeliveryRange> cancelled) {
+    state.outcomes.record(JobOutcome.CANCELLED, cancelled);
     long[] offsets = cancelled.stream().mapToLong(DeliveryRange::first).sorted().toArray();
     state.rescheduled.extract(offsets);
     state.expedited.extract(offsets);
@@ -235,7 +236,7 @@ public final class QueueErasures {
       var next = jobs.subList(count, Math.min(jobs.size(), count + EXCLUSIONS_PER_CHANGE));
       memory.release(key, state);
       state.cursor.excluded.addAll(next);
-      removeChanges(state, next);
+      onCancelled(state, next);
       state.removeObsoleteChanges(schedules.indexOf(key), nowMs);
       memory.charge(key, state);
       count += next.size();

@@ -27,9 +27,9 @@ import java.util.function.ToLongFunction;
  * or becomes a dead letter, and has the space for a range of its own. A state admits only what fits
  * its share, which is divided by owner and then by queue. Other events wait in the log.
  *
- * <p>No unfinished event is evicted. At the limit, all queues give up their job histories and
- * failure reasons. Then the owner with the most dead letters and excess leases gives up some, in
- * its queue that has the most. None of these counts toward a share, so they never stall a queue.
+ * <p>No unfinished event is evicted. At the limit, all queues give up their job histories, outcomes
+ * and failure reasons. Then the owner with the most dead letters and excess leases gives up some,
+ * in its queue that has the most. None of these counts toward a share, so they never stall a queue.
  */
 final class QueueMemory {
   /** The limit divided by this value is shared out for leases. */
@@ -69,7 +69,7 @@ final class QueueMemory {
   /** The percentage of the limit above which job changes that need memory are rejected. */
   private static final int NEARLY_FULL_PERCENT = 90;
 
-  /** The percentage of the limit that job histories share. */
+  /** The percentage of the limit that job histories and outcomes share. */
   private static final int HISTORY_PERCENT = 20;
 
   private static final EnumSet<Eviction> REASONS =
@@ -171,7 +171,7 @@ final class QueueMemory {
     usage.add(holder(key), sign * state.heapBytes());
     leasedRanges += (long) sign * state.leased.size();
     scannedStates += state.scan == null ? 0 : sign;
-    historyBytes += sign * state.history.heapBytes();
+    historyBytes += sign * state.historyBytes();
     long events = sign * (state.pendingBytes() + state.requeued.heapBytes());
     long changes = sign * state.changeBytes();
     reservedBytes += events + changes;
@@ -248,7 +248,7 @@ final class QueueMemory {
 
   /** Returns how large a state's history may become: an equal share, or more if there is space. */
   long maxHistoryBytes(QueueState state) {
-    long held = state.history.heapBytes();
+    long held = state.historyBytes();
     long shared = percentOfLimit(HISTORY_PERCENT);
     long allowed = equalShare(state, shared);
     if (historyBytes <= shared) {

@@ -229,7 +229,9 @@ final class QueueScan {
     }
     deadLetterRescanErrors(found.errors(), endOffset, nowMs);
     state.requeued.extract(admitted.stream().mapToLong(Match::offset).toArray());
-    state.unmatched.addAll(state.requeued.within(fromOffset, endOffset, Integer.MAX_VALUE));
+    List<DeliveryRange> unmatched = state.requeued.within(fromOffset, endOffset, Integer.MAX_VALUE);
+    state.unmatched.addAll(unmatched);
+    state.outcomes.record(JobOutcome.FILTERED, unmatched);
     state.filtered += state.requeued.remove(fromOffset, endOffset);
     admit(admitted, nowMs);
     state.rescheduled.remove(fromOffset, Math.min(endOffset, nextOffset()));

@@ -344,6 +344,11 @@ public final class QueueView {
     return new JobLookup(this, jobState, first, end).page();
   }
 
+  /** Returns the job at an offset in any state, or empty if the queue cannot have had one there. */
+  public Optional<JobStatus> job(long offset) {
+    return JobStatus.of(this, offset);
+  }
+
   /** Returns the unfinished jobs and dead letters in {@code [first, end)}. */
   List<DeliveryRange> allJobs(long first, long end) {
     List<DeliveryRange> ranges = new ArrayList<>();

@@ -54,7 +54,7 @@ final class StateTransfers {
                 state.scan.writeTo(out);
               }
             });
-    long heapBytes = state.heapBytes() - state.history.heapBytes();
+    long heapBytes = state.heapBytes() - state.historyBytes();
     List<RestoreState> commands = new ArrayList<>();
     for (int position = 0; position < bytes.length; position += chunkBytes) {
       int size = Math.min(chunkBytes, bytes.length - position);

@@ -186,6 +186,78 @@ class JobsTest {
   }
 
   @Test
+  void anOutcomeIsFoundByIdAndByPosition() {
+    create("");
+    publish("succeeded", "");
+    post("ack", "'accept':" + take("succeeded")).ok(200);
+    publish("discarded", "");
+    post("ack", "'reject':" + take("discarded")).ok(200);
+    assertThat(job("id=discarded").has("outcome")).isFalse();
+    post("discard", "'all':true").ok(200);
+    publish("cancelled", "");
+    post("cancel", "'id':'cancelled'").ok(200);
+
+    List<String> outcomes = List.of("succeeded", "discarded", "cancelled");
+    for (int offset = 0; offset < outcomes.size(); offset++) {
+      assertThat(outcomesOf("id=" + outcomes.get(offset)))
+          .isEqualTo(outcomesOf("topic=$&partition=0&offset=" + offset))
+          .containsExactly(outcomes.get(offset));
+    }
+    get("/jobs?id=absent").problem(404, "job_not_found");
+  }
+
+  @Test
+  void anIdSelectsOnlyItsLatestFinishedJob() {
+    create("");
+    publishUndeduplicated("daily", 0);
+    post("cancel", "'id':'daily'").ok(200);
+    for (int i = 0; i < 2; i++) {
+      publishUndeduplicated("daily", 0);
+      post("ack", "'accept':" + take("daily")).ok(200);
+    }
+    send(
+            "POST",
+            "/events?topic=$",
+            "[" + "{'value':1,'partition':0},".repeat(2500) + "{'value':1}]")
+        .ok(201);
+
+    assertThat(outcomesOf("id=daily")).containsExactly("cancelled", "succeeded");
+    assertThat(get("/jobs?id=daily").ok(200).findValuesAsString("offset"))
+        .containsExactly("0", "2");
+  }
+
+  @Test
+  void anEventBeforeTheStartOfARecreatedQueueIsNotItsJob() {
+    create("");
+    publish("a", "");
+    post("ack", "'accept':" + take("a")).ok(200);
+
+    send("DELETE", "/queue/$", "").ok(204);
+    send("POST", "/queue", "{'name':'$','topics':['$'],'from':'latest'}").ok(201);
+
+    get("/jobs?id=a").problem(404, "job_not_found");
+    get("/jobs?topic=$&partition=0&offset=0").problem(404, "job_not_found");
+  }
+
+  @Test
+  void anEventThatAnEarlierFilterSkippedHasNotSucceeded() {
+    create(",'filter':'size(key) == 1'");
+    publish("skipped", "");
+    publish("a", "");
+    post("ack", "'accept':" + take("a")).ok(200);
+    assertThat(outcomesOf("id=a")).containsExactly("succeeded");
+    get("/jobs?id=skipped").problem(404, "job_not_found");
+
+    send("PATCH", "/queue/$", "{'filter':null}").ok(200);
+    await().until(() -> get("/jobs?id=skipped").text().contains("outcome"));
+
+    assertThat(outcomesOf("id=skipped")).containsExactly("unknown");
+    post("backfill", "").ok(200);
+    post("ack", "'accept':" + take("skipped")).ok(200);
+    assertThat(outcomesOf("id=skipped")).containsExactly("succeeded");
+  }
+
+  @Test
   void aDeletedEventIsNotAJob() {
     create("");
     publish("a", "");
@@ -210,7 +282,7 @@ class JobsTest {
 
     await().until(() -> list("dead").equals(List.of("a")));
     send("POST", "/queue/$/discard", "{'all':true}").ok(200);
-    get("/jobs?id=a").problem(404, "job_not_found");
+    assertThat(job("id=a").get("outcome").asString()).isEqualTo("discarded");
     send("POST", "/webhook/$/resend", "{'partition':0,'offset':0}").ok(200);
     assertThat(job("id=a").get("offset").asInt()).isZero();
   }
@@ -408,6 +480,10 @@ class JobsTest {
 
   private JsonNode job(String selector) {
     return get("/jobs?" + selector).ok(200).at("/events/0");
+  }
+
+  private List<String> outcomesOf(String selector) {
+    return get("/jobs?" + selector).ok(200).findValuesAsString("outcome");
   }
 
   private String status() {

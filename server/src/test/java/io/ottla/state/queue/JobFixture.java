@@ -195,6 +195,11 @@ final class JobFixture {
     return offsets;
   }
 
+  /** Returns empty if the offset has an unfinished job, a dead letter or no job. */
+  Optional<JobOutcome> outcomeAt(long offset) {
+    return query(view -> view.job(offset)).flatMap(JobStatus::outcome);
+  }
+
   <T> T query(Function<QueueView, T> query) {
     return table.query(key, rules, now(), endOffset(), query).orElseThrow();
   }

@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Cancels, reschedules, resends, restores, erases and gives up random jobs, and compares
- * deliveries, listings and counts with a model. A third of the runs is ordered by key. The others
- * switch a filter and ordering on and off.
+ * deliveries, listings, counts and outcomes with a model. A third of the runs is ordered by key.
+ * The others switch a filter and ordering on and off.
  */
 class JobModelTest {
   private static final List<AckType> ACK_TYPES =
@@ -69,6 +69,15 @@ class JobModelTest {
 
     /** Resent jobs lose their place in the order of their key. */
     private final Set<Long> resent = new HashSet<>();
+
+    /** How each job last left the queue. It is unknown if its event was lost. */
+    private final TreeMap<Long, JobOutcome> outcomes = new TreeMap<>();
+
+    /** The outcomes below this offset may be unknown, because a filter was removed there. */
+    private long forgottenBelow;
+
+    /** So may those of lost events. */
+    private final Set<Long> lost = new HashSet<>();
 
     private long startOffset;
     private long cancelled;
@@ -129,7 +138,10 @@ class JobModelTest {
       if (isChanged) {
         leases.remove(offset);
         dueTimes.put(offset, dueMs);
-        cancelled += dueTimes.remove(offset, NEVER) ? 1 : 0;
+        if (dueTimes.remove(offset, NEVER)) {
+          cancelled++;
+          outcomes.put(offset, JobOutcome.CANCELLED);
+        }
       }
     }
 
@@ -152,6 +164,11 @@ class JobModelTest {
         long first = Math.max(0, queue.endOffset() - 1 - random.nextInt(1 << random.nextInt(8)));
         long end = Math.min(queue.endOffset(), first + random.nextInt(1, 6));
         expired += dueTimes.subMap(first, end).size();
+        LongStream.range(first, end).forEach(lost::add);
+        dueTimes
+            .subMap(first, end)
+            .keySet()
+            .forEach(offset -> outcomes.put(offset, JobOutcome.UNKNOWN));
         dueTimes.subMap(first, end).clear();
         leases.keySet().retainAll(dueTimes.keySet());
         queue.apply(queue.key.withSource(0), new GiveUp(first, end, 0));
@@ -182,6 +199,9 @@ class JobModelTest {
       assertThat(erasures.nextJobOffset(queue.key, first))
           .isEqualTo(Objects.requireNonNullElse(dueTimes.ceilingKey(first), queue.endOffset()));
 
+      LongStream.of(offsets)
+          .filter(dueTimes::containsKey)
+          .forEach(offset -> outcomes.put(offset, JobOutcome.CANCELLED));
       LongStream.of(offsets).forEach(dueTimes::remove);
       leases.keySet().retainAll(dueTimes.keySet());
       cancelled += jobs;
@@ -269,6 +289,9 @@ class JobModelTest {
                 && hasPassedTimeLimit(offset)) {
               return;
             }
+            if (type == AckType.ACCEPT) {
+              outcomes.put(offset, JobOutcome.SUCCEEDED);
+            }
             dueTimes.compute(offset, (_, _) -> type == AckType.ACCEPT ? null : queue.nowMs + 500);
           });
       leases.clear();
@@ -296,11 +319,32 @@ class JobModelTest {
             new QueueRules(
                 1000, queue.rules.retry(), random.nextInt(3) == 0, 1000 * random.nextInt(2));
       } else {
-        queue.open(new ScanRules(random.nextInt(3) == 0 ? "true" : "", false));
+        boolean hasFilter = random.nextInt(3) == 0;
+        if (!hasFilter && queue.query(QueueView::scan).isPresent()) {
+          forgottenBelow = queue.query(view -> view.state.nextOffset());
+        }
+        queue.open(new ScanRules(hasFilter ? "true" : "", false));
+      }
+    }
+
+    /** Erased events are left out, because the server answers only for those in the log. */
+    private void checkOutcomes() {
+      for (long offset = startOffset; offset < queue.endOffset(); offset++) {
+        if (queue.isErased(offset)) {
+          continue;
+        }
+        JobOutcome actual = dueTimes.containsKey(offset) ? null : outcomes.get(offset);
+        JobOutcome reported = queue.outcomeAt(offset).orElse(null);
+        if (actual == null || (offset >= forgottenBelow && !lost.contains(offset))) {
+          assertThat(reported).as("outcome at %d", offset).isEqualTo(actual);
+        } else {
+          assertThat(reported).as("outcome at %d", offset).isIn(actual, JobOutcome.UNKNOWN);
+        }
       }
     }
 
     private void checkListing() {
+      checkOutcomes();
       List<Long> offsets = new ArrayList<>();
       List<JobState> states = new ArrayList<>();
       for (JobRange job : queue.query(view -> view.jobs(Optional.empty(), 0, NEVER)).jobs()) {

@@ -79,6 +79,9 @@ public final class QueueModel implements Runnable {
     boolean isDead;
     boolean isRejected;
 
+    /** Null until an acknowledgement finishes the event. */
+    JobOutcome outcome;
+
     /** The lease that can still accept the event: that of its last delivery, until it has ended. */
     long lastLease;
   }
@@ -324,6 +327,7 @@ public final class QueueModel implements Runnable {
         event.lastLease = ackType == AckType.RENEW || ackType == AckType.ABANDON ? lease : 0;
         event.isFinished =
             ackType == AckType.ACCEPT || ackType == AckType.SKIP || ackType == AckType.DISCARD;
+        event.outcome = event.isFinished ? outcomeOf(ackType) : null;
         event.isDead = false;
         event.isRejected = ackType == AckType.REJECT;
         event.lease = ackType == AckType.RENEW ? lease : 0;
@@ -339,12 +343,34 @@ public final class QueueModel implements Runnable {
         apply(ackCommand(new Ack(ackType, lease, range.first(), range.end(), delayMs, "why")))
             .settledEvents();
     check(settled == expected, "ownership: an ack did not settle exactly the events of its lease");
+    checkOutcomes(range.first(), range.end());
+  }
+
+  private static JobOutcome outcomeOf(AckType ackType) {
+    return ackType == AckType.ACCEPT ? JobOutcome.SUCCEEDED : JobOutcome.DISCARDED;
+  }
+
+  /** An outcome may be unknown only if the other queue has used up the memory. */
+  private void checkOutcomes(long first, long end) {
+    for (long offset = first; offset < end; offset++) {
+      long queried = offset;
+      JobOutcome reported =
+          inspect(view -> view.job(queried)).flatMap(JobStatus::outcome).orElse(null);
+      JobOutcome actual = offset < startOffset ? null : events.get((int) offset).outcome;
+      check(
+          reported != JobOutcome.SUCCEEDED || actual == JobOutcome.SUCCEEDED,
+          "outcomes: a job that was not accepted is reported as succeeded");
+      check(
+          reported == actual || (reported == JobOutcome.UNKNOWN && actual != null && seed % 8 == 0),
+          "outcomes: an outcome is wrong or was forgotten");
+    }
   }
 
   /** Applies an acknowledgement whose lease has expired, and returns whether it must succeed. */
   private static boolean ackDeadLetter(EventState event, AckType ackType) {
     event.isFinished = ackType == AckType.ACCEPT;
     event.isDead = !event.isFinished;
+    event.outcome = event.isFinished ? JobOutcome.SUCCEEDED : null;
     event.lastLease = ackType == AckType.RENEW ? event.lastLease : 0;
     return ackType == AckType.ACCEPT || ackType == AckType.RENEW;
   }
@@ -420,6 +446,7 @@ public final class QueueModel implements Runnable {
   }
 
   private void checkCounts() {
+    checkOutcomes(0, events.size());
     QueueCounts counts = inspect(QueueView::counts);
     check(
         liveEvents().count() == counts.unfinished() && counts.dropped() == 0,

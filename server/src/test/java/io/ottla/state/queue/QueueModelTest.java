@@ -84,6 +84,8 @@ class QueueModelTest {
           isolation    ~ QueueView ~ hasSuspectInFlight() ? null ~ false ? null
           bounds       ~ QueueMemory ~ void enforceLimit() { ~ void enforceLimit() { if (true) return;
           replicas     ~ QueueState ~ state.failed = in.readLong(); ~ in.readLong();
+          outcomes     ~ JobOutcomes ~ forget(recorded.removeLowestPage()) ~ recorded.removeLowestPage()
+          outcomes     ~ QueueUpdate ~ if (!command.isWithdrawal()) { ~ if (false) {
           order        ~ QueueUpdate ~ = deliverLowest() ~ = delivered.isEmpty() ? deliverLowest() : deliverUntried()
           """)
   void modelDetectsSeededBug(

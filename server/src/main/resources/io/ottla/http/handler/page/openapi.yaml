@@ -3346,8 +3346,9 @@ paths:
       description: |
         Requires `id`, `offset`, `all`, or any of the conditions `state`, `key`, `filter` and `error`.
 
-        An id selects all unfinished, dead and recently cancelled jobs that have it. A position
-        also selects a finished job. Both add each job's `history`, and fail with `job_not_found` if they select nothing.
+        A position selects a job in any state. An id selects all unfinished, dead and recently cancelled jobs that have it and, unless
+        one is unfinished, its latest finished job in each partition. Both add each job's `history`, and the `outcome` of a `finished` or
+        `cancelled` one. They fail with `job_not_found` if the event was deleted, is before the queue's start, or does not match its filter.
 
         Jobs are sorted by topic, partition and offset. Those in the state `dead` are the dead letters.
       parameters:
@@ -7631,6 +7632,18 @@ components:
         delivery: {description: 'In a queue: the delivery count', type: integer}
         lease: {description: 'In a queue: the lease for this individual event', type: string}
         state: {description: For a job, type: string, x-extensible-enum: [ready, scheduled, in_flight, retrying, blocked, unscanned, dead, cancelled, finished]}
+        outcome:
+          description: |
+            For a `finished` or `cancelled` job: how it last left the queue.
+
+            - `succeeded`: a worker accepted it, or the webhook's endpoint answered with 2xx.
+            - `cancelled`: a request cancelled it.
+            - `discarded`: a request discarded it.
+            - `filtered`: it was scanned again, as after a redrive, and did not match the filter.
+            - `unknown`: the queue no longer knows. The job may have had any outcome.
+          x-stability: experimental
+          type: string
+          x-extensible-enum: [succeeded, cancelled, discarded, filtered, unknown]
         due_at: {description: 'For a waiting job that is not ready and has an attempt left: its current due time', type: [string, 'null'], format: date-time}
         lease_expires_at: {description: For a job in flight, type: [string, 'null'], format: date-time}
         last_error: {description: 'For a job: the reason for its last failure, or why it was dead-lettered; null if unknown', type: [string, 'null']}
