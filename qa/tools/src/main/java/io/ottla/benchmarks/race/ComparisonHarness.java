@@ -22,6 +22,7 @@ final class ComparisonHarness {
     JOBS,
     IDLE_WORKERS,
     WAITING_READERS,
+    CATCH_UP,
     WEBHOOKS
   }
 
@@ -97,12 +98,14 @@ final class ComparisonHarness {
     System.err.println(line);
   }
 
-  /** Creates a topic with three partitions that contains at least {@code records} records. */
-  void fillTopic(String topic, int valueBytes, long records)
-      throws IOException, InterruptedException {
+  /**
+   * Creates a topic with three partitions that contains at least {@code records} records of 200
+   * bytes.
+   */
+  void fillTopic(String topic, long records) throws IOException, InterruptedException {
     system.topics().ensureExists(topic, SystemUnderTest.BROKERS);
     try (RunningProducer producer =
-        RunningProducer.start(this, topic, ProducerLoad.unthrottled(valueBytes))) {
+        RunningProducer.start(this, topic, ProducerLoad.unthrottled(200))) {
       while (producer.acknowledged() < records) {
         Thread.sleep(100);
       }

@@ -14,25 +14,32 @@ import org.HdrHistogram.Recorder;
  * low, even rate.
  *
  * @param count the number of receivers
- * @param usesProducer whether the system's Java producer publishes. Otherwise a {@link PlainSender}
- *     does, and the scenario applies only to Ottla
  */
-record JobDelayScenario(Receiver receiver, int count, boolean usesProducer)
-    implements ComparisonScenario {
+record JobDelayScenario(Receiver receiver, int count, Sender sender) implements ComparisonScenario {
   /** Few enough that a job still finds an idle worker. */
   private static final int WARM_UP_JOBS_IN_FLIGHT = 3;
 
   /** The small profile does not allow the connections of many more. */
   private static final int MAX_SMALL_PROFILE_RECEIVERS = 256;
 
+  /** The kinds of clients that publish the records. */
+  enum Sender {
+    /** The system's own Java producer. */
+    LIBRARY,
+    /** Kafka's producer. */
+    KAFKA,
+    /** A {@link PlainSender}, which works only with Ottla. */
+    PLAIN
+  }
+
   @Override
   public boolean appliesTo(Entrant entrant) {
     return switch (entrant) {
       case OTTLA, OTTLA_SINGLE -> true;
       case OTTLA_SMALL -> count <= MAX_SMALL_PROFILE_RECEIVERS;
-      case RABBITMQ -> usesProducer;
-      case POSTGRES, NATS -> usesProducer && receiver == Receiver.WORKER;
-      case KAFKA, KAFKA_FSYNC -> false;
+      case RABBITMQ -> sender == Sender.LIBRARY;
+      case POSTGRES, NATS -> sender == Sender.LIBRARY && receiver == Receiver.WORKER;
+      case KAFKA, KAFKA_FSYNC -> sender == Sender.KAFKA;
     };
   }
 
@@ -43,10 +50,12 @@ record JobDelayScenario(Receiver receiver, int count, boolean usesProducer)
     try (Workers workers = deliveries.workers) {
       if (harness.system() instanceof OttlaNodes ottla) {
         receiver.start(ottla, name, count, workers);
-      } else {
-        JobQueues queues = (JobQueues) harness.system();
+      } else if (harness.system() instanceof JobQueues queues) {
         queues.createQueue(name);
         queues.startWorkers(name, count, workers);
+      } else {
+        harness.system().ensureTopic(name, SystemUnderTest.BROKERS);
+        Receiver.startConsumers(harness.system(), name, count, workers);
       }
       try (JobPublisher publisher = openPublisher(harness, name, workers)) {
         warmUp(publisher, deliveries, harness.nextWarmUpTime(receiver.protocol()));
@@ -60,16 +69,19 @@ record JobDelayScenario(Receiver receiver, int count, boolean usesProducer)
 
   private JobPublisher openPublisher(ComparisonHarness harness, String name, Workers workers)
       throws IOException, InterruptedException {
-    if (usesProducer) {
-      return JobPublisher.open(harness, name, ProducerLoad.atRate(harness.options().jobsPerSecond));
-    }
-    return new JobPublisher(
-        new PlainSender(
-            ((OttlaNodes) harness.system()).httpAddress(1),
-            name,
-            receiver == Receiver.LIBRARY_BY_KEY,
-            workers,
-            receiver == Receiver.PUBLISHER ? workers::handle : _ -> {}));
+    ProducerLoad load = ProducerLoad.atRate(harness.options().jobsPerSecond);
+    return switch (sender) {
+      case LIBRARY -> JobPublisher.open(harness, name, load);
+      case KAFKA -> new JobPublisher(harness.system().openSender(name, load, harness.options()));
+      case PLAIN ->
+          new JobPublisher(
+              new PlainSender(
+                  ((OttlaNodes) harness.system()).httpAddress(1),
+                  name,
+                  receiver == Receiver.LIBRARY_BY_KEY,
+                  workers,
+                  receiver == Receiver.PUBLISHER ? workers::handle : _ -> {}));
+    };
   }
 
   /**

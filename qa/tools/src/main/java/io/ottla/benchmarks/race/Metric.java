@@ -9,6 +9,7 @@ enum Metric {
   CPU("CPU, % of a core"),
   COMPILER_CPU("of which the JIT compiler"),
   CPU_PER_RECORD("CPU per record, µs"),
+  CPU_PER_RECORD_WITHOUT_COMPILER("CPU per record without JIT, µs"),
   PROPOSALS("proposals per record"),
   CALLS("calls between nodes per record"),
   SWITCHES("context switches/s"),
@@ -19,8 +20,9 @@ enum Metric {
   LEADER_NODES("nodes that lead a partition"),
   ROUND_TRIP("round trip between nodes, ms"),
   RELAY_CPU("delay relay CPU, % of a core"),
-  GROUP_JOIN("time to join the group, ms"),
   FIRST_WRITE("time from the start until a write, ms"),
+  CREATION("time to create and write, s"),
+  RECOVERY("time to restart and write, s"),
   KAFKA_OUTAGE("time until a Kafka write, ms"),
   HTTP_OUTAGE("time until an HTTP write, ms"),
   AGE("age of the servers, s");

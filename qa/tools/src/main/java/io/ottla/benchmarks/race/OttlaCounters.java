@@ -2,8 +2,6 @@ package io.ottla.benchmarks.race;
 
 import io.ottla.testkit.Api;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
@@ -15,12 +13,10 @@ import java.util.regex.Pattern;
 /**
  * What Ottla's servers have done since their start. Immutable.
  *
- * @param nanos when the counters were read, by {@link System#nanoTime}
  * @param proposals the committed entries of all Raft groups
  * @param calls the requests between nodes, by kind; empty if the servers report none
- * @param compilerNanos the CPU time of the JIT compiler, which shows whether the servers are warm
  */
-record OttlaCounters(long nanos, double proposals, Map<String, Double> calls, long compilerNanos) {
+record OttlaCounters(double proposals, Map<String, Double> calls) {
   private static final String COMMITTED = "ottla_replica_committed_index";
   private static final String REQUESTS = "ottla_node_requests_total";
   private static final Pattern SAMPLE =
@@ -41,23 +37,7 @@ record OttlaCounters(long nanos, double proposals, Map<String, Double> calls, lo
         }
       }
     }
-    long compilerNanos = 0;
-    for (ProcessHandle server : system.processes()) {
-      try (var threads = Files.list(Path.of("/proc/" + server.pid() + "/task"))) {
-        compilerNanos += threads.mapToLong(OttlaCounters::compilerNanosOf).sum();
-      }
-    }
-    return new OttlaCounters(System.nanoTime(), sum(indexes), calls, compilerNanos);
-  }
-
-  private static long compilerNanosOf(Path thread) {
-    try {
-      return Files.readString(thread.resolve("comm")).contains("Compiler")
-          ? Long.parseLong(Files.readString(thread.resolve("schedstat")).split(" ", -1)[0])
-          : 0;
-    } catch (IOException e) {
-      return 0; // The thread has exited.
-    }
+    return new OttlaCounters(sum(indexes), calls);
   }
 
   private static double sum(Map<String, Double> counts) {
@@ -68,9 +48,6 @@ record OttlaCounters(long nanos, double proposals, Map<String, Double> calls, lo
   Map<Metric, Double> since(OttlaCounters before, int records) {
     Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
     metrics.put(Metric.PROPOSALS, (proposals - before.proposals) / records);
-    metrics.put(
-        Metric.COMPILER_CPU,
-        100.0 * Math.max(0, compilerNanos - before.compilerNanos) / (nanos - before.nanos));
     if (!calls.isEmpty()) {
       metrics.put(Metric.CALLS, (sum(calls) - sum(before.calls)) / records);
     }

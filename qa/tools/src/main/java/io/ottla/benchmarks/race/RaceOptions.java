@@ -17,6 +17,7 @@ final class RaceOptions {
   static final Path HOME = Path.of(System.getProperty("ottla.home", "."));
 
   private static final int DEFAULT_JOBS_PER_SECOND = 100;
+  private static final int DEFAULT_PARTITIONS = 4_000;
 
   @Option(names = "--kafka", required = true, hidden = true)
   Path kafkaJars = Path.of("");
@@ -48,8 +49,14 @@ final class RaceOptions {
   @Option(
       names = "--job-rate",
       converter = PositiveCount.class,
-      description = "Jobs per second in job-delay* and wait-*. Default: ${DEFAULT-VALUE}.")
+      description = "Jobs per second in job-delay*, wait-* and tail-*. Default: ${DEFAULT-VALUE}.")
   int jobsPerSecond = DEFAULT_JOBS_PER_SECOND;
+
+  @Option(
+      names = "--partitions",
+      converter = PositiveCount.class,
+      description = "Number of partitions in many-partitions. Default: ${DEFAULT-VALUE}.")
+  int partitions = DEFAULT_PARTITIONS;
 
   /** Shortens the scenario {@code first-minute}, to test the benchmark itself. */
   @Option(
@@ -113,6 +120,7 @@ final class RaceOptions {
                 kafkaHeap)
         + ", in %s rounds of %s s.".formatted(rounds, seconds)
         + (jobsPerSecond == DEFAULT_JOBS_PER_SECOND ? "" : " Jobs/s: " + jobsPerSecond + ".")
+        + (partitions == DEFAULT_PARTITIONS ? "" : " Partitions: " + partitions + ".")
         + (kafkaSettings.isEmpty() ? "" : " Kafka settings: " + kafkaSettings + ".")
         + (producerSettings.isEmpty() ? "" : " Producer settings: " + producerSettings + ".");
   }

@@ -10,12 +10,7 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.stream.IntStream;
-import org.apache.kafka.clients.consumer.KafkaConsumer;
-import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.serialization.StringDeserializer;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -72,11 +67,12 @@ enum Receiver {
         system.startLibraryWorkers(name, count, nodes, workers);
       }
       case WEBHOOK -> startWebhook(system, name, workers);
-      case LONG_POLL, STREAM, KAFKA_CONSUMER -> {
+      case LONG_POLL, STREAM -> {
         for (int i = 0; i < count; i++) {
           workers.repeat(openReader(system, i % system.nodes().size() + 1, name, workers));
         }
       }
+      case KAFKA_CONSUMER -> startConsumers(system, name, count, workers);
     }
   }
 
@@ -91,9 +87,6 @@ enum Receiver {
   private Workers.Step openReader(OttlaNodes system, int node, String topic, Workers workers)
       throws IOException {
     String path = "/events?partition=all&topic=" + topic;
-    if (this == KAFKA_CONSUMER) {
-      return openConsumer(system, topic, workers);
-    }
     if (this == STREAM) {
       var stream = workers.own(EventSource.open(system.url(node), path + "&from=earliest", ""));
       return () -> {
@@ -120,17 +113,17 @@ enum Receiver {
     }
   }
 
-  private static Workers.Step openConsumer(OttlaNodes system, String topic, Workers workers) {
-    Map<String, Object> config =
-        Map.of("bootstrap.servers", system.bootstrapServers(), "auto.offset.reset", "earliest");
-    var consumer =
-        workers.own(
-            new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer()));
-    consumer.assign(
-        IntStream.range(0, SystemUnderTest.BROKERS)
-            .mapToObj(partition -> new TopicPartition(topic, partition))
-            .toList());
-    return () -> consumer.poll(MAX_WAIT).forEach(record -> workers.handle(record.value()));
+  /** Starts Kafka consumers that each read all records of an existing topic. */
+  static void startConsumers(SystemUnderTest system, String topic, int count, Workers workers) {
+    for (int i = 0; i < count; i++) {
+      var consumer = workers.own(system.openConsumer(topic));
+      workers.repeat(
+          () -> {
+            for (var record : consumer.poll(MAX_WAIT)) {
+              workers.handle(new String(record.value(), StandardCharsets.UTF_8));
+            }
+          });
+    }
   }
 
   private static void startWebhook(OttlaNodes system, String name, Workers workers)

@@ -26,6 +26,8 @@ final class Report {
           new Target(Scenarios.FULL_SPEED, Metric.MEMORY, Entrant.KAFKA, 0.6),
           new Target(Scenarios.IDLE, Metric.MEMORY, Entrant.KAFKA, 0.6),
           new Target(Scenarios.HTTP, Metric.RATE, Entrant.OTTLA_SINGLE, 0.75),
+          new Target(
+              Scenarios.CATCH_UP, Metric.CPU_PER_RECORD_WITHOUT_COMPILER, Entrant.KAFKA, 1.3),
           new Target(Scenarios.JOBS, Metric.RATE, Entrant.RABBITMQ, 1),
           new Target(Scenarios.JOB_DELAY, Metric.P50, Entrant.RABBITMQ, 1),
           new Target(Scenarios.JOB_DELAY, Metric.CPU, Entrant.RABBITMQ, 1));
@@ -93,10 +95,12 @@ final class Report {
     return out.isEmpty() ? "" : "\ntargets for three Ottla nodes\n" + out;
   }
 
-  /** Formats a value, with one decimal place if it is below 100. A missing value is a dash. */
+  /**
+   * Formats a value, with one decimal place below 100 and two below 1. A missing value is a dash.
+   */
   static String format(double value) {
     return Double.isFinite(value)
-        ? String.format(Locale.ROOT, value < 100 ? "%.1f" : "%,.0f", value)
+        ? String.format(Locale.ROOT, value < 1 ? "%.2f" : value < 100 ? "%.1f" : "%,.0f", value)
         : "–";
   }
 }

@@ -20,18 +20,21 @@ import java.util.stream.Stream;
  * @param nanos when they were read, by {@link System#nanoTime}
  * @param clientCpu CPU time of this process, which generates the load
  * @param switchesByThread voluntary and involuntary context switches, by thread id
+ * @param compilerNanosByThread CPU time of the JIT compiler, by thread id; empty without a JVM
  */
 record ResourceUsage(
     long nanos,
     Duration cpu,
     Duration clientCpu,
     Map<String, Long> switchesByThread,
+    Map<String, Long> compilerNanosByThread,
     long residentKibibytes) {
   private static final Pattern SWITCHES = Pattern.compile("ctxt_switches:\\s+(\\d+)");
   private static final Pattern PROPORTIONAL = Pattern.compile("(?m)^Pss:\\s+(\\d+)");
 
   static ResourceUsage read(List<ProcessHandle> servers) throws IOException {
     Map<String, Long> switches = new HashMap<>();
+    Map<String, Long> compilerNanos = new HashMap<>();
     long residentKibibytes = 0;
     Duration cpu = Duration.ZERO;
     for (ProcessHandle server : servers) {
@@ -42,7 +45,7 @@ record ResourceUsage(
           cpu = cpu.plus(cpuTimeWithEndedChildren(process));
           // Shared pages, such as the buffers of PostgreSQL's processes, must count only once.
           residentKibibytes += sumFields(process.resolve("smaps_rollup"), PROPORTIONAL);
-          readSwitches(process, switches);
+          readThreads(process, switches, compilerNanos);
         } catch (IOException e) {
           if (member.equals(server) || member.isAlive()) {
             throw e;
@@ -55,15 +58,22 @@ record ResourceUsage(
         cpu,
         cpuTime(ProcessHandle.current()),
         Map.copyOf(switches),
+        Map.copyOf(compilerNanos),
         residentKibibytes);
   }
 
-  private static void readSwitches(Path process, Map<String, Long> switches) throws IOException {
+  private static void readThreads(
+      Path process, Map<String, Long> switches, Map<String, Long> compilerNanos)
+      throws IOException {
     try (DirectoryStream<Path> threads = Files.newDirectoryStream(process.resolve("task"))) {
       for (Path thread : threads) {
         try {
-          switches.put(
-              thread.getFileName().toString(), sumFields(thread.resolve("status"), SWITCHES));
+          String id = thread.getFileName().toString();
+          switches.put(id, sumFields(thread.resolve("status"), SWITCHES));
+          if (Files.readString(thread.resolve("comm")).contains("Compiler")) {
+            String schedstat = Files.readString(thread.resolve("schedstat"));
+            compilerNanos.put(id, Long.parseLong(schedstat.split(" ", -1)[0]));
+          }
         } catch (IOException e) {
           // The thread has exited.
         }
@@ -96,18 +106,13 @@ record ResourceUsage(
   }
 
   /**
-   * Returns the usage since an earlier reading, in a modifiable map. The context switches of
-   * threads that have exited in the meantime are not counted.
+   * Returns the usage since an earlier reading, in a modifiable map. The context switches and
+   * compiler time of threads that have exited in the meantime are not counted.
    *
    * @param records the number of records processed in that time, which may be 0
    */
   Map<Metric, Double> since(ResourceUsage before, long records) {
-    long switches =
-        switchesByThread.entrySet().stream()
-            .mapToLong(
-                thread ->
-                    thread.getValue() - before.switchesByThread.getOrDefault(thread.getKey(), 0L))
-            .sum();
+    long switches = growth(before.switchesByThread, switchesByThread);
     double cpuNanos = cpu.minus(before.cpu).toNanos();
     Map<Metric, Double> metrics = new EnumMap<>(Metric.class);
     metrics.put(Metric.CPU, 100 * cpuNanos / (nanos - before.nanos));
@@ -116,7 +121,21 @@ record ResourceUsage(
     if (records > 0) {
       metrics.put(Metric.CPU_PER_RECORD, cpuNanos / 1e3 / records);
     }
+    if (!compilerNanosByThread.isEmpty()) {
+      long compilerNanos = growth(before.compilerNanosByThread, compilerNanosByThread);
+      metrics.put(Metric.COMPILER_CPU, 100.0 * compilerNanos / (nanos - before.nanos));
+      if (records > 0) {
+        metrics.put(
+            Metric.CPU_PER_RECORD_WITHOUT_COMPILER, (cpuNanos - compilerNanos) / 1e3 / records);
+      }
+    }
     return metrics;
+  }
+
+  private static long growth(Map<String, Long> before, Map<String, Long> after) {
+    return after.entrySet().stream()
+        .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
+        .sum();
   }
 
   /** Returns the CPU usage of this process since an earlier reading, in percent of a core. */

@@ -1,6 +1,7 @@
 package io.ottla.benchmarks.race;
 
 import io.ottla.benchmarks.race.FailoverScenario.Fault;
+import io.ottla.benchmarks.race.JobDelayScenario.Sender;
 import io.ottla.benchmarks.race.JobScenario.Kind;
 import io.ottla.benchmarks.race.ProducerLoad.Client;
 import java.util.ArrayList;
@@ -30,6 +31,8 @@ final class Scenarios implements Iterable<String> {
   static final String FIRST_MINUTE_JOBS = "first-minute-jobs";
   static final String CLIENT_FULL_SPEED = "ottla-client";
   static final String CLIENT_LOW_RATE = "ottla-client-100";
+  static final String CATCH_UP = "catch-up";
+  static final String MANY_PARTITIONS = "many-partitions";
 
   /** The scenarios that need new servers. Only {@link #FIRST_WRITE} may precede the others. */
   private static final Set<String> ON_NEW_SERVERS =
@@ -73,10 +76,11 @@ final class Scenarios implements Iterable<String> {
     scenarios.put(
         CLIENT_LOW_RATE, new ProducerScenario(ProducerLoad.atRate(100).with(Client.OTTLA), 3));
     scenarios.put("end-to-end", new EndToEndScenario());
-    scenarios.put("consume", new ConsumeScenario());
     scenarios.put("share", new ShareGroupScenario());
+    addReadingScenarios();
     addJobScenarios();
     addWaitingScenarios();
+    scenarios.put(MANY_PARTITIONS, new ManyPartitionsScenario());
     scenarios.put(FIRST_WRITE, new FirstWriteScenario());
     sets.put(
         "idle-workers",
@@ -95,13 +99,20 @@ final class Scenarios implements Iterable<String> {
             CLIENT_LOW_RATE));
   }
 
+  private void addReadingScenarios() {
+    scenarios.put(CATCH_UP, new CatchUpScenario());
+    scenarios.put("tail-1", new JobDelayScenario(Receiver.KAFKA_CONSUMER, 1, Sender.KAFKA));
+    scenarios.put("tail-16", new JobDelayScenario(Receiver.KAFKA_CONSUMER, 16, Sender.KAFKA));
+    sets.put("reading", List.of(CATCH_UP, "tail-1", "tail-16"));
+  }
+
   private void addJobScenarios() {
     scenarios.put(FIRST_MINUTE_JOBS, new JobScenario(16, Kind.FIRST_MINUTE));
     scenarios.put(JOBS, new JobScenario(16, Kind.WARM));
     scenarios.put(MANY_WORKERS, new JobScenario(256, Kind.WARM));
-    scenarios.put(JOB_DELAY, new JobDelayScenario(Receiver.WORKER, 16, true));
-    scenarios.put(JOB_DELAY_256, new JobDelayScenario(Receiver.LIBRARY, 256, true));
-    scenarios.put(JOB_DELAY_2000, new JobDelayScenario(Receiver.LIBRARY, 2_000, true));
+    scenarios.put(JOB_DELAY, new JobDelayScenario(Receiver.WORKER, 16, Sender.LIBRARY));
+    scenarios.put(JOB_DELAY_256, new JobDelayScenario(Receiver.LIBRARY, 256, Sender.LIBRARY));
+    scenarios.put(JOB_DELAY_2000, new JobDelayScenario(Receiver.LIBRARY, 2_000, Sender.LIBRARY));
     sets.put("jobs", List.of(FIRST_MINUTE_JOBS, JOBS, MANY_WORKERS, JOB_DELAY));
     scenarios.put("ottla-worker-16", new JobScenario(16, Kind.LIBRARY));
     scenarios.put("ottla-worker-256", new JobScenario(256, Kind.LIBRARY));
@@ -123,7 +134,7 @@ final class Scenarios implements Iterable<String> {
   }
 
   private void addWaiting(String name, Receiver receiver, int count) {
-    scenarios.put(name, new JobDelayScenario(receiver, count, false));
+    scenarios.put(name, new JobDelayScenario(receiver, count, Sender.PLAIN));
     sets.computeIfAbsent("waiting", _ -> new ArrayList<>()).add(name);
   }
 
@@ -131,7 +142,8 @@ final class Scenarios implements Iterable<String> {
    * Returns the named scenarios and the members of the named sets, in order.
    *
    * @throws IllegalArgumentException if a name is unknown or applies to none of the entrants, or if
-   *     a scenario is repeated or precedes one that needs new servers
+   *     a scenario is repeated, precedes one that needs new servers, or follows {@link
+   *     #MANY_PARTITIONS}, which leaves its partitions behind
    */
   Map<String, ComparisonScenario> select(List<String> names, List<Entrant> entrants) {
     Map<String, ComparisonScenario> selected = new LinkedHashMap<>();
@@ -146,6 +158,9 @@ final class Scenarios implements Iterable<String> {
         if (ON_NEW_SERVERS.contains(member)
             && !Set.of(FIRST_WRITE).containsAll(selected.keySet())) {
           throw new IllegalArgumentException(name + " must come first");
+        }
+        if (selected.containsKey(MANY_PARTITIONS)) {
+          throw new IllegalArgumentException(MANY_PARTITIONS + " must come last");
         }
         if (selected.put(member, scenario) != null) {
           throw new IllegalArgumentException(member + " is selected twice");

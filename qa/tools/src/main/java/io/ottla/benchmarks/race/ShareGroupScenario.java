@@ -16,7 +16,7 @@ record ShareGroupScenario() implements ComparisonScenario {
   @Override
   public void run(ComparisonHarness harness) throws IOException, InterruptedException {
     long records = RECORDS_PER_SECOND * harness.options().seconds;
-    harness.fillTopic(TOPIC, 200, records);
+    harness.fillTopic(TOPIC, records);
     consume(harness, records); // warm-up
     harness.measure(_ -> consume(harness, records));
   }

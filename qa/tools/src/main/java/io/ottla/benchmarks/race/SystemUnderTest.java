@@ -8,9 +8,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
  * The server processes of an entrant, each on its own simulated machine. Nodes are numbered from 1.
@@ -108,6 +113,18 @@ abstract class SystemUnderTest implements AutoCloseable {
     return load.client() == Client.OTTLA
         ? RecordSender.ofOttla(url(1), topic, load)
         : KafkaSender.open(bootstrapServers(), topic, load, options.producerSettings);
+  }
+
+  /** Returns a Kafka consumer without a group, at the start of a topic with three partitions. */
+  Consumer<byte[], byte[]> openConsumer(String topic) {
+    Consumer<byte[], byte[]> consumer =
+        new KafkaConsumer<>(
+            Map.of("bootstrap.servers", bootstrapServers(), "auto.offset.reset", "earliest"),
+            new ByteArrayDeserializer(),
+            new ByteArrayDeserializer());
+    consumer.assign(
+        IntStream.range(0, BROKERS).mapToObj(p -> new TopicPartition(topic, p)).toList());
+    return consumer;
   }
 
   /** Returns the time since the first node was first launched. */

@@ -17,10 +17,15 @@ class ResourceUsageTest {
   void exitedThreadDoesNotCancelTheSwitchesOfOthers() {
     var before =
         new ResourceUsage(
-            0, Duration.ofSeconds(1), Duration.ZERO, Map.of("1", 10L, "2", 9_000L), 0);
+            0, Duration.ofSeconds(1), Duration.ZERO, Map.of("1", 10L, "2", 9_000L), Map.of(), 0);
     var after =
         new ResourceUsage(
-            2_000_000_000, Duration.ofSeconds(2), Duration.ZERO, Map.of("1", 40L, "3", 10L), 2_048);
+            2_000_000_000,
+            Duration.ofSeconds(2),
+            Duration.ZERO,
+            Map.of("1", 40L, "3", 10L),
+            Map.of(),
+            2_048);
 
     assertThat(after.since(before, 1_000))
         .isEqualTo(
@@ -33,6 +38,25 @@ class ResourceUsageTest {
                 1_000.0,
                 Metric.MEMORY,
                 2.0));
+  }
+
+  @Test
+  void compilerTimeIsSubtractedFromTheCpuPerRecord() {
+    var before =
+        new ResourceUsage(0, Duration.ZERO, Duration.ZERO, Map.of(), Map.of("1", 100_000_000L), 0);
+    var after =
+        new ResourceUsage(
+            2_000_000_000,
+            Duration.ofSeconds(1),
+            Duration.ZERO,
+            Map.of(),
+            Map.of("1", 500_000_000L),
+            0);
+
+    assertThat(after.since(before, 1_000))
+        .containsEntry(Metric.COMPILER_CPU, 20.0)
+        .containsEntry(Metric.CPU_PER_RECORD, 1_000.0)
+        .containsEntry(Metric.CPU_PER_RECORD_WITHOUT_COMPILER, 600.0);
   }
 
   @Test
