@@ -12,7 +12,11 @@ const MAX_SHOWN = 5;
 
 const TONES = { error: 'error', warning: 'warning', info: 'idle' };
 
-const DISK_CODES = ['publishing_rejected', 'disk_full', 'disk_low'];
+const FULL_DISK_CODES = ['publishing_rejected', 'disk_full'];
+const DISK_CODES = [...FULL_DISK_CODES, 'disk_low'];
+
+/** The types of resources that stop working when a disk of their cluster is full. */
+const PUBLISHING_TYPES = ['topic', 'incoming_webhook'];
 
 /** The tab of a queue or webhook on which a problem is cured. */
 const TABS = {
@@ -46,6 +50,17 @@ function pathToCure({ code, resource: { type, cluster, name } }) {
   }
 }
 
+/** Fetches the problems of some resources. Those of one resource that takes new events begin with the full disks of its cluster. */
+async function fetchProblems({ cluster, type, name }, signal) {
+  const needsDisk = name && PUBLISHING_TYPES.includes(type);
+  const [{ problems, total }, ofCluster] = await Promise.all([
+    get('/problems', { cluster, type, name }, signal),
+    needsDisk ? get('/problems', { cluster, type: 'cluster' }, signal) : { problems: [] },
+  ]);
+  const fullDisks = ofCluster.problems.filter(({ code }) => FULL_DISK_CODES.includes(code));
+  return { problems: [...fullDisks, ...problems], total: fullDisks.length + total };
+}
+
 /**
  * Polls the problems of some resources.
  *
@@ -53,7 +68,7 @@ function pathToCure({ code, resource: { type, cluster, name } }) {
  * @param {?=} version a value that changes with the resource, and then causes an immediate check
  */
 function useProblems({ cluster, type, name }, version = null) {
-  const live = useLive((signal) => get('/problems', { cluster, type, name }, signal), [cluster, type, name], 5000);
+  const live = useLive((signal) => fetchProblems({ cluster, type, name }, signal), [cluster, type, name], 5000);
   const lastVersion = useRef(version);
   useEffect(() => {
     if (lastVersion.current !== version) {

@@ -153,6 +153,8 @@ class IncidentsIT {
     assertThat(console.stat("Journals")).hasText(Pattern.compile("[1-9].* MiB"));
     inspect("full-disk-disks");
     console.link(Incidents.LARGE_TOPIC).click();
+    assertThat(console.page().locator("h1")).hasText(Incidents.LARGE_TOPIC);
+    assertThat(console.link(problem)).isVisible();
     console.field("No size limit").uncheck();
     console.field("Retention in bytes per partition").fill("1000000");
     console.click("Save");
