@@ -141,3 +141,25 @@ export const AS_LIST = { format: (names) => names.join(', '), parse: (text) => t
 
 /** The conversions of a field whose value is in milliseconds, and is entered in seconds. */
 export const AS_SECONDS = { format: (ms) => String(ms / 1000), parse: (text) => Math.round(Number(text) * 1000) };
+
+/** The conversions of a field whose value maps the names of headers to texts, and is entered with one header per line. */
+export const AS_HEADERS = { format: formatHeaders, parse: parseHeaders };
+
+function parseHeaders(text) {
+  const headers = new Map();
+  for (const line of text.split('\n').filter((candidate) => candidate.trim() !== '')) {
+    const separator = line.indexOf(':');
+    const name = line.slice(0, Math.max(0, separator)).trim();
+    if (name === '' || headers.has(name)) {
+      throw new Error('Each header needs its own name, followed by a colon and the value.');
+    }
+    headers.set(name, line.slice(separator + 1).trim());
+  }
+  return Object.fromEntries(headers);
+}
+
+function formatHeaders(headers) {
+  return Object.entries(headers)
+    .map(([name, value]) => `${name}: ${value}`)
+    .join('\n');
+}

@@ -118,3 +118,13 @@ export function prettyPrint(text) {
   }
   return out.join('');
 }
+
+/** Returns the JSON syntax error in the text, or null if it is valid. */
+export function jsonErrorOf(text) {
+  try {
+    JSON.parse(text);
+    return null;
+  } catch (e) {
+    return e.message;
+  }
+}

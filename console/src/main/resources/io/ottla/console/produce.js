@@ -3,7 +3,7 @@
 import { send } from './api.js';
 import { headersOf, isTombstone, takeDraft } from './event.js';
 import { decodeText, pluralize } from './format.js';
-import { prettyPrint } from './json.js';
+import { jsonErrorOf, prettyPrint } from './json.js';
 import { useAction } from './live.js';
 import { h, useState } from './preact.js';
 import { link } from './route.js';
@@ -60,16 +60,6 @@ function fieldsOf(event) {
     partition: '',
     count: '1',
   };
-}
-
-/** Returns the JSON syntax error in the text, or null if it is valid. */
-function jsonErrorOf(text) {
-  try {
-    JSON.parse(text);
-    return null;
-  } catch (e) {
-    return e.message;
-  }
 }
 
 /** Serializes the event. A JSON value is sent exactly as entered. */

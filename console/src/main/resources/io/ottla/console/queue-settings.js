@@ -1,7 +1,7 @@
 /** Creates, edits, pauses and deletes queues and outgoing webhooks. A `resource` is `queue` or `webhook`. */
 
 import { getAll, pathOf, sendJson } from './api.js';
-import { AS_LIST, AS_SECONDS, useCommands } from './commands.js';
+import { AS_HEADERS, AS_LIST, AS_SECONDS, useCommands } from './commands.js';
 import { DeleteSection } from './delete.js';
 import { duration, labelOf, number, pluralize } from './format.js';
 import { NO_POLLING, useLive } from './live.js';
@@ -30,25 +30,6 @@ export function resourceOf(queue) {
   return queue.webhook ? 'webhook' : 'queue';
 }
 
-function parseHeaders(text) {
-  const headers = new Map();
-  for (const line of text.split('\n').filter((candidate) => candidate.trim() !== '')) {
-    const separator = line.indexOf(':');
-    const name = line.slice(0, Math.max(0, separator)).trim();
-    if (name === '' || headers.has(name)) {
-      throw new Error('Each custom header needs its own name, followed by a colon and the value.');
-    }
-    headers.set(name, line.slice(separator + 1).trim());
-  }
-  return Object.fromEntries(headers);
-}
-
-function formatHeaders(headers) {
-  return Object.entries(headers)
-    .map(([name, value]) => `${name}: ${value}`)
-    .join('\n');
-}
-
 /** The input for the signing secret of an outgoing webhook. */
 export const SECRET_FIELD = {
   name: 'secret',
@@ -62,8 +43,7 @@ function endpointFields(isNew) {
     {
       name: 'headers',
       label: 'Custom headers',
-      format: formatHeaders,
-      parse: parseHeaders,
+      ...AS_HEADERS,
       input: { rows: 2, placeholder: 'Authorization: Bearer …', hint: 'One per line.' },
     },
     { name: 'forward_headers', label: 'Event headers to forward', ...AS_LIST, input: { hint: 'Names, separated by commas.' } },
