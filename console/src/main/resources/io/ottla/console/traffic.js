@@ -114,7 +114,7 @@ export function GroupProgress({ group, hasBacklog }) {
     h(Loaded, { live }, (history) => {
       const { published_events: published, consumed_events: consumed } = history;
       const rates = recentRates(history);
-      const noBacklog = group.lag === null ? '–' : h(Badge, { tone: 'good', text: 'No backlog' });
+      const noBacklog = group.lag === null ? '–' : h(Badge, { tone: 'good', text: group.lag > 0 ? 'Keeping up' : 'No backlog' });
       return [
         h(Stats, {
           stats: [
