@@ -43,7 +43,7 @@ function CurrentPrincipal() {
 function Audit() {
   const live = useLive((signal) => getAll('/audit', 'entries', {}, signal), []);
   const columns = [
-    { name: 'time', value: (entry) => entry.time, format: time },
+    { name: 'time', value: (entry) => entry.time, show: (entry) => h('time', null, time(entry.time)) },
     { name: 'caller', title: 'principal', value: (entry) => entry.caller },
     { name: 'operation', value: (entry) => (entry.operation === 'request' ? `${entry.method} ${entry.path}` : entry.operation) },
     { name: 'resource', value: (entry) => entry.resource },

@@ -8,6 +8,9 @@ const COLOURS = ['--first', '--second'];
 const LINES_PIXELS = 150;
 const BARS_PIXELS = 76;
 
+/** Room for half of a label that is centered on the end of the time axis. */
+const RIGHT_PADDING_PIXELS = 36;
+
 /** A series with fewer samples also gets point markers, because its line may be too short to see. */
 const POINT_MARKER_THRESHOLD = 12;
 
@@ -85,7 +88,7 @@ function draw(container, data, latestProps, readout) {
     {
       width: container.clientWidth,
       height: bars ? BARS_PIXELS : LINES_PIXELS,
-      padding: [10, 16, 0, 0],
+      padding: [10, RIGHT_PADDING_PIXELS, 0, 0],
       legend: { show: false },
       tzDate: (seconds) => (isInUtc() ? uPlot.tzDate(new Date(seconds * 1000), 'Etc/UTC') : new Date(seconds * 1000)),
       cursor: { y: false, drag: { x: Boolean(onPick), y: false, setScale: false }, ...(bars && { points: { show: false } }) },
@@ -98,7 +101,7 @@ function draw(container, data, latestProps, readout) {
           space: bars ? 100 : 64,
           values: (_, ticks, _axis, _space, stepSeconds) => labelsOf(ticks, stepSeconds),
         },
-        { ...axis, size: 56, space: bars ? 18 : 30, values: (_, ticks) => ticks.map((tick) => latestProps.current.format(tick)) },
+        { ...axis, size: 64, space: bars ? 18 : 30, values: (_, ticks) => ticks.map((tick) => latestProps.current.format(tick)) },
       ],
       series: [
         {},

@@ -200,7 +200,7 @@ function Filters({ filters, last }) {
           { class: 'full' },
           field('filter', {
             class: 'text',
-            placeholder: 'value.total > 100 && key.startsWith("eu-")',
+            placeholder: 'value.total > 100 && key == "eu"',
             hint: 'A CEL expression over topic, key, headers, timestamp and value.',
           }),
         ),

@@ -13,7 +13,7 @@ const KINDS = [
   { value: 'json', label: 'JSON' },
   { value: 'text', label: 'Text' },
   { value: 'base64', label: 'Bytes, as Base64' },
-  { value: 'none', label: 'None (deletes the key from a compacted topic)' },
+  { value: 'none', label: 'None (a tombstone)' },
 ];
 
 /** Formats a header as a line of the form. A name that would not round-trip is JSON-quoted, and such a value is Base64-encoded. */

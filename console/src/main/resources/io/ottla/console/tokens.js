@@ -11,7 +11,7 @@ import { AdminOnly, CopyButton, Dialog, Field, Form, Notice, Section, useFields 
 
 const ROLES = [
   { value: '', label: 'None: only the grants below' },
-  { value: 'operator', label: 'Operator: full access except token management' },
+  { value: 'operator', label: 'Operator: everything except tokens' },
   { value: 'admin', label: 'Administrator: full access' },
 ];
 

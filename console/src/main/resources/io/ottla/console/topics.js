@@ -13,7 +13,7 @@ import { Dialog, Field, Form, LimitField, Loaded, QueryCheckbox, useFields, View
 const COMPRESSIONS = [{ value: '', label: 'Default' }, 'lz4', 'zstd', 'snappy', 'gzip', 'none'];
 const CLEANUPS = [
   { value: 'delete', label: 'Delete events after the retention time' },
-  { value: 'compact', label: 'Compact: keep the latest event of each key' },
+  { value: 'compact', label: 'Compact: keep the latest of each key' },
   { value: 'compact,delete', label: 'Both' },
 ];
 

@@ -78,6 +78,20 @@ class AppearanceIT {
   private static final String SET_HIDDEN_SCRIPT =
       "window.isAway = %b; document.dispatchEvent(new Event('visibilitychange'))";
 
+  /** A script that records the texts drawn on any canvas, and those that cross its sides. */
+  private static final String RECORD_CANVAS_TEXTS_SCRIPT =
+      """
+      window.drawn = [];
+      window.clipped = [];
+      CanvasRenderingContext2D.prototype.fillText = function (text, x) {
+        const box = this.measureText(text);
+        drawn.push(text);
+        if (x < box.actualBoundingBoxLeft || x + box.actualBoundingBoxRight > this.canvas.width) {
+          clipped.push(text);
+        }
+      };
+      """;
+
   @RegisterExtension
   static final ConsoleExtension console = ConsoleExtension.of(ConsoleServer::startWithQuakes);
 
@@ -154,7 +168,7 @@ class AppearanceIT {
 
   @Test
   void everyViewFitsNarrowAndWideScreens() {
-    for (int width : List.of(400, 1600)) {
+    for (int width : List.of(390, 1600)) {
       console.page().setViewportSize(width, 900);
       for (String view : VIEWS.keySet()) {
         openView(view);
@@ -166,9 +180,49 @@ class AppearanceIT {
         assertThat((Integer) overflowPixels)
             .as("%s at %s pixels", view, width)
             .isLessThanOrEqualTo(0);
+        assertThat(console.clippedLabels()).as("%s at %s pixels", view, width).isEmpty();
       }
     }
     console.page().setViewportSize(1400, 900);
+  }
+
+  @Test
+  void filtersOfEventsFitOnPhone() {
+    console.page().setViewportSize(390, 900);
+    openView("topic/c1/quakes");
+
+    console.click("More filters");
+
+    assertThat(console.field("Partition")).isVisible();
+    assertThat(console.clippedLabels()).isEmpty();
+    console.page().setViewportSize(1400, 900);
+  }
+
+  /** The last label of the time axis is at its very end. */
+  @Test
+  void axisLabelsFitInTheirChart() {
+    String history =
+        """
+        {"until":"2027-01-01T12:00:00Z","interval_ms":10000,"published_events":[1,1],"read_events":[1,1],
+         "published_bytes":[0,10000000000],"read_bytes":[0,0]}
+        """;
+    try (Page page = console.page().context().newPage()) {
+      page.addInitScript(RECORD_CANVAS_TEXTS_SCRIPT);
+      page.route("**/history?*", jsonResponse(200, history));
+
+      page.navigate(console.server().url().resolve("/#/topic/c1/quakes/partitions").toString());
+
+      page.waitForFunction("() => drawn.some((text) => text.endsWith('MiB'))");
+      assertThat((List<?>) page.evaluate("clipped")).isEmpty();
+    }
+  }
+
+  @Test
+  void groupWithLagIsNotSaidToHaveNoBacklog() {
+    openView("group/c1/readers");
+
+    assertThat(console.stat("Lag")).hasText("1,707 events");
+    assertThat(console.stat("Trend")).not().hasText("No backlog");
   }
 
   @Test
@@ -247,6 +301,10 @@ class AppearanceIT {
     console.dialog().locator(".advanced summary").all().forEach(Locator::click);
     saveScreenshot("dialog-" + dialog);
     assertAccessible(dialog, ColorScheme.LIGHT);
+    for (int width : List.of(390, 1400)) {
+      console.page().setViewportSize(width, 900);
+      assertThat(console.clippedLabels()).as("%s at %s pixels", dialog, width).isEmpty();
+    }
     console.click("Close");
     assertThat(console.dialog()).hasCount(0);
   }

@@ -46,6 +46,31 @@ final class ConsoleExtension
    */
   private static final String TIME_ZONE = "Asia/Kolkata";
 
+  /**
+   * A script that returns the labels that are cut off. A placeholder or option does not overflow
+   * its input, so it is measured. Table cells may abbreviate other data than times.
+   */
+  private static final String CLIPPED_LABELS_SCRIPT =
+      """
+      () => {
+        const canvas = document.createElement('canvas').getContext('2d');
+        const all = (selector) => [...document.querySelectorAll(selector)];
+        const clippedIn = (input, texts, arrowPixels) => {
+          const style = getComputedStyle(input);
+          const padding = parseFloat(style.paddingLeft) + parseFloat(style.paddingRight) + arrowPixels;
+          canvas.font = style.font;
+          return texts.filter((text) => canvas.measureText(text).width > input.clientWidth - padding);
+        };
+        return [
+          ...all('input[placeholder]').flatMap((input) => clippedIn(input, [input.placeholder], 0)),
+          ...all('select').flatMap((select) => clippedIn(select, [...select].map(({ text }) => text), 20)),
+          ...all('label:not(.visually-hidden), th, dt, td:has(time), .badge, nav a, button:not(td .link)')
+            .filter((label) => label.scrollWidth > label.clientWidth + 1)
+            .map((label) => label.textContent),
+        ];
+      }
+      """;
+
   private static final Namespace NAMESPACE = Namespace.create(ConsoleExtension.class);
 
   private final Supplier<ConsoleServer> serverFactory;
@@ -207,7 +232,12 @@ final class ConsoleExtension
     page.screenshot(
         new Page.ScreenshotOptions().setPath(Path.of("target", "screenshots", name + ".png")));
     assertThat(axe().analyze().getViolations()).as(name).isEmpty();
-    page.waitForFunction("document.documentElement.scrollWidth <= innerWidth");
+    page.waitForFunction("() => document.documentElement.scrollWidth <= innerWidth");
+  }
+
+  /** Returns the labels, placeholders and options that are not shown in full. */
+  List<?> clippedLabels() {
+    return (List<?>) page.evaluate(CLIPPED_LABELS_SCRIPT);
   }
 
   /** Copies the command of a step on the overview, and returns the content of the clipboard. */

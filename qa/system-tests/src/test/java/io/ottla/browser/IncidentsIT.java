@@ -189,7 +189,7 @@ class IncidentsIT {
     var size = page.viewportSize();
     page.setViewportSize(390, 844);
     saveScreenshot(name + "-phone");
-    page.waitForFunction("document.documentElement.scrollWidth <= innerWidth");
+    page.waitForFunction("() => document.documentElement.scrollWidth <= innerWidth");
     page.setViewportSize(size.width, size.height);
   }
 
