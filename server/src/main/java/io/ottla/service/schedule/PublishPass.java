@@ -29,12 +29,10 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.stream.Gatherers;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,16 +75,7 @@ final class PublishPass {
     static final Result FAILED = new Result(Long.MAX_VALUE, false);
   }
 
-  private record Destination(Topic topic, int partition, Owner owner) {
-    int group() {
-      return topic.groupOfPartition().get(partition);
-    }
-
-    @Override
-    public int hashCode() {
-      return Objects.hash(topic.id(), partition, owner);
-    }
-  }
+  private record Destination(UUID topicId, int partition, int group, Owner owner) {}
 
   private record DueEvent(
       Destination destination, long watermarkMs, Occurrence occurrence, Event event) {}
@@ -112,7 +101,7 @@ final class PublishPass {
     if (deletedIds.isEmpty() && cluster.view().schedules().isEmpty()) {
       return new Result(Long.MAX_VALUE, true);
     }
-    long nowMs = cluster.clock().wallMs();
+    long nowMs = cluster.clock().confirmedWallMs();
     if (!cluster.awaitCurrentView()) {
       return Result.FAILED;
     }
@@ -130,11 +119,15 @@ final class PublishPass {
       nextTimeMs = Math.min(nextTimeMs, timeMs);
     }
     due.sort(Comparator.comparingLong(event -> event.occurrence().timeMs()));
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      due.stream()
-          .collect(groupingBy(event -> event.destination().group()))
-          .forEach((group, events) -> threads.execute(() -> publish(view, group, events)));
-    }
+    List<CompletableFuture<?>> threads = new ArrayList<>();
+    due.stream()
+        .collect(groupingBy(event -> event.destination().group()))
+        .forEach(
+            (group, events) ->
+                threads.add(
+                    CompletableFuture.runAsync(
+                        () -> publish(view, group, events), Thread::startVirtualThread)));
+    threads.forEach(CompletableFuture::join);
     if (!deletedIds.isEmpty()) {
       var forget = new TransactionCommand.ForgetSchedules(deletedIds.stream().sorted().toList());
       if (!coordinator.submit(forget).equals(CommandResult.DONE)) {
@@ -151,8 +144,10 @@ final class PublishPass {
       Occurrence occurrence = ScheduleTimes.due(schedule, watermarkMs, nowMs).orElseThrow();
       Event event = ScheduleEvents.eventOf(schedule, occurrence);
       Event stored = produce.prepare(cluster, view, topic, event, schedule.owner());
+      int partition = produce.partitionOf(topic, stored);
       var destination =
-          new Destination(topic, produce.partitionOf(topic, stored), schedule.owner());
+          new Destination(
+              topic.id(), partition, topic.groupOfPartition().get(partition), schedule.owner());
       return Optional.of(new DueEvent(destination, watermarkMs, occurrence, stored));
     } catch (ServiceException e) {
       fail(e.error().detail());
@@ -178,7 +173,7 @@ final class PublishPass {
           events.stream().collect(groupingBy(DueEvent::destination));
       for (Map.Entry<Destination, List<DueEvent>> entry : byDestination.entrySet()) {
         Destination destination = entry.getKey();
-        if (reader.offsets(destination.topic().id(), destination.partition()).isEmpty()) {
+        if (reader.offsets(destination.topicId(), destination.partition()).isEmpty()) {
           fail("a partition has not been created yet");
           continue;
         }
@@ -204,7 +199,7 @@ final class PublishPass {
 
   private CompletableFuture<?> commit(
       ClusterView view, Destination destination, List<DueEvent> batch) {
-    Topic topic = destination.topic();
+    Topic topic = view.topic(destination.topicId()).orElseThrow();
     List<Event> events = batch.stream().map(DueEvent::event).toList();
     List<Occurrence> occurrences = batch.stream().map(DueEvent::occurrence).toList();
     var payload =

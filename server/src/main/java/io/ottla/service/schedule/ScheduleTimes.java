@@ -7,18 +7,34 @@ import java.time.ZoneId;
 import java.time.zone.ZoneRules;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Computes the times of a schedule across its periods, in epoch milliseconds. A paused schedule has
  * none. Stateless.
  */
 final class ScheduleTimes {
+  private static final Set<String> TIME_ZONES = Set.copyOf(ZoneId.getAvailableZoneIds());
+
   private ScheduleTimes() {}
+
+  /** Returns whether this JDK has the time zone. The JDK that accepted it may have been newer. */
+  static boolean isKnownZone(String timeZone) {
+    return TIME_ZONES.contains(timeZone);
+  }
+
+  /** Returns whether this JDK has all time zones of the schedule. If not, it has no times here. */
+  static boolean hasKnownZones(Schedule schedule) {
+    return schedule.periods().stream().map(Period::timeZone).allMatch(ScheduleTimes::isKnownZone);
+  }
 
   /** Returns the schedule's first time after the given one. */
   static OptionalLong next(Schedule schedule, long afterMs) {
+    if (schedule.paused() || !hasKnownZones(schedule)) {
+      return OptionalLong.empty();
+    }
     for (Period period : schedule.periods()) {
-      OptionalLong next = schedule.paused() ? OptionalLong.empty() : next(period, afterMs);
+      OptionalLong next = next(period, afterMs);
       if (next.isPresent()) {
         return next;
       }

@@ -7,12 +7,10 @@ import io.ottla.security.authorization.Owner;
 import io.ottla.state.metadata.Names;
 import io.ottla.state.metadata.Schedule;
 import io.ottla.state.metadata.Schedule.Period;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
 
@@ -33,7 +31,6 @@ public record ScheduleUpdate(
     Optional<Owner> owner) {
   private static final int MAX_CRON_CHARS = 256;
   private static final int MAX_PERIODS = 10;
-  private static final Set<String> TIME_ZONES = Set.copyOf(ZoneId.getAvailableZoneIds());
 
   /** Returns a new schedule whose times begin after {@code nowMs}. */
   Schedule create(String name, Owner creator, long nowMs) {
@@ -93,7 +90,10 @@ public record ScheduleUpdate(
     List<Period> periods = new ArrayList<>(before.periods());
     periods.removeLast();
     periods.add(new Period(current.cron(), current.timeZone(), current.afterMs(), changeMs));
-    periods.removeIf(period -> ScheduleTimes.next(period, watermarkMs).isEmpty());
+    periods.removeIf(
+        period ->
+            !ScheduleTimes.isKnownZone(period.timeZone())
+                || ScheduleTimes.next(period, watermarkMs).isEmpty());
     if (periods.size() >= MAX_PERIODS) {
       throw invalid(
           "cron",
@@ -105,7 +105,7 @@ public record ScheduleUpdate(
   }
 
   private static Period newPeriod(String cron, String timeZone, long afterMs) {
-    if (!TIME_ZONES.contains(timeZone)) {
+    if (!ScheduleTimes.isKnownZone(timeZone)) {
       throw invalid("time_zone", "\"time_zone\" must be an IANA time zone, such as Europe/Berlin");
     }
     if (cron.length() > MAX_CRON_CHARS) {

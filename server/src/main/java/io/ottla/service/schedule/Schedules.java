@@ -190,6 +190,9 @@ public final class Schedules {
   private Optional<String> findError(ScheduleRef ref, long watermarkMs, long dueMs, long nowMs) {
     ServingCluster cluster = ref.cluster();
     Schedule schedule = ref.schedule();
+    if (!ScheduleTimes.hasKnownZones(schedule)) {
+      return Optional.of("this server does not know the schedule's time zone");
+    }
     ClusterView view = cluster.view();
     try {
       Topic topic = ScheduleEvents.topicOf(view, schedule);
@@ -225,7 +228,7 @@ public final class Schedules {
    */
   public Schedule preview(
       Optional<ServingCluster> cluster, ClusterView view, String name, ScheduleUpdate update) {
-    long nowMs = cluster.map(each -> each.clock().wallMs()).orElse(0L);
+    long nowMs = cluster.map(each -> each.clock().confirmedWallMs()).orElse(0L);
     Optional<Schedule> before = view.schedule(name);
     Schedule after;
     if (before.isEmpty()) {

@@ -540,6 +540,32 @@ class PermissionsTest {
   }
 
   @Test
+  void scheduleGivesNobodyAPermissionThatTheyLack() throws Exception {
+    createToken("rival", Permissions.parse("produce:orders"));
+    String create =
+        "POST /schedule {\"name\":\"own\",\"cron\":\"0 0 29 2 *\",\"topic\":\"orders\",\"value\":\"private\"}";
+    assertThat(status("s", create)).isEqualTo(403);
+    assertThat(status("w", create)).isEqualTo(201);
+
+    assertThat(status("w", "PATCH /schedule/own {\"topic\":\"other\"}")).isEqualTo(403);
+    assertThat(status("rival", create)).isEqualTo(409);
+    for (String request :
+        List.of("PATCH /schedule/own", "POST /schedule/own/run", "DELETE /schedule/own")) {
+      assertThat(status("rival", request)).as(request).isEqualTo(403);
+      assertThat(status("s", request)).as(request).isEqualTo(404);
+    }
+    for (String caller : List.of("rival", "d")) {
+      assertThat(send(caller, "GET /schedule").body())
+          .contains("token:w")
+          .doesNotContain("private");
+    }
+    for (String caller : List.of("w", "r", "o")) {
+      assertThat(send(caller, "GET /schedule/own").body()).contains("private");
+    }
+    assertThat(status("o", "DELETE /schedule/own")).isEqualTo(204);
+  }
+
+  @Test
   void revocationEndsStreamsAndLongPolls() throws Exception {
     createToken("guest", Permissions.of(Role.OPERATOR));
     HttpResponse<InputStream> stream =

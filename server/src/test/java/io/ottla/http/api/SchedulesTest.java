@@ -3,11 +3,15 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.schedule.Scheduler;
 import io.ottla.service.transaction.TransactionCoordinators;
 import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.metadata.MetadataCommand;
+import io.ottla.state.metadata.Schedule;
 import io.ottla.state.transaction.ScheduleProgress;
+import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +19,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -185,6 +191,37 @@ class SchedulesTest {
   }
 
   @Test
+  void timeZoneOfANewerServerFailsOnlyItsOwnSchedule() {
+    var period = new Schedule.Period("0 * * * *", "Mars/Olympus", 0, Long.MAX_VALUE);
+    var foreign =
+        new Schedule(
+            UUID.randomUUID(),
+            "a",
+            Owner.ANONYMOUS,
+            "t",
+            Optional.empty(),
+            Optional.empty(),
+            Map.of(),
+            false,
+            List.of(period));
+    server
+        .deployment()
+        .clusters()
+        .getFirst()
+        .submit(
+            new MetadataCommand.ReplaceSchedule("a", Optional.empty(), Optional.of(foreign)),
+            HangTimeout.DURATION);
+    create("s", HOURLY).ok(201);
+
+    setClock("01:00");
+
+    awaitLastEvent("s", "01:00");
+    assertThat(problems()).containsExactly("a");
+    assertThat(send("PATCH /schedule/a {'time_zone':'UTC'}").ok(200).required("next_times"))
+        .hasSize(3);
+  }
+
+  @Test
   void competingTasksPublishEachTimeOnceWithItsPosition() {
     var deployment = server.deployment();
     var services = server.services();
@@ -246,6 +283,27 @@ class SchedulesTest {
     backup.restore(api, "").ok(201);
     awaitLastEvent("s", "03:00");
     assertThat(times("t")).containsExactly("01:00+0", "03:00+1");
+  }
+
+  @Test
+  void safeModePublishesNothingUntilItEnds() throws IOException {
+    // A server in safe mode has the system's clock, by which this schedule is overdue.
+    now.set(Instant.parse("2020-01-01T00:10:00Z"));
+    create("s", HOURLY).ok(201);
+    server.close();
+
+    server =
+        EmbeddedDeployment.openInSafeMode(
+            directory.resolve("data"), EmbeddedDeployment.settings(Duration.ofHours(1)));
+    await().until(() -> server.api().get("/health/ready?scope=node").status() == 200);
+    assertThat(server.api().get("/schedule/s").ok(200).toString())
+        .contains("safe mode", "\"last_event\":null");
+    server.close();
+
+    now.set(at("01:00"));
+    open("data");
+    awaitLastEvent("s", "01:00");
+    assertThat(times("t")).hasSize(1);
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -66,6 +67,41 @@ class MetadataUsageTest {
         kind,
         new MetadataCommand.ReplaceQueue(
             queue.name(), Optional.of(queue), Optional.of(queue.with(settings))));
+  }
+
+  @Test
+  void schedulesAreChargedToTheirOwnersAlsoAfterARestart() throws IOException {
+    setLimit(StateKind.SCHEDULES, 20_000);
+    Schedule large = schedule("large", GREEDY, 7500);
+    apply(new MetadataCommand.ReplaceSchedule("large", Optional.empty(), Optional.of(large)));
+    metadata.restore(Optional.of(metadata.capture().state()));
+    var ofGreedy =
+        new MetadataCommand.ReplaceSchedule(
+            "g", Optional.empty(), Optional.of(schedule("g", GREEDY, 1)));
+
+    assertRejected(StateKind.SCHEDULES, ofGreedy);
+    apply(
+        new MetadataCommand.ReplaceSchedule(
+            "m", Optional.empty(), Optional.of(schedule("m", MODEST, 1))));
+    apply(new MetadataCommand.ReplaceSchedule("large", Optional.of(large), Optional.empty()));
+    apply(ofGreedy);
+
+    assertThat(metadata.view().schedules()).containsOnlyKeys("g", "m");
+  }
+
+  private static Schedule schedule(String name, Owner owner, int valueChars) {
+    var period = new Schedule.Period("* * * * *", "UTC", 0, Long.MAX_VALUE);
+    Optional<String> value = Optional.of("1".repeat(valueChars));
+    return new Schedule(
+        new UUID(9, name.hashCode()),
+        name,
+        owner,
+        "t",
+        Optional.empty(),
+        value,
+        Map.of(),
+        false,
+        List.of(period));
   }
 
   @Test
