@@ -214,8 +214,9 @@ public final class Schedules {
     var fromNow = new Period(current.cron(), current.timeZone(), nowMs, passedMs - MINUTE_MS);
     if (passedMs > nowMs && ScheduleTimes.next(fromNow, nowMs).isPresent()) {
       return Optional.of(
-          "the clock was set back, and the times up to %s have already passed once: to publish them again, delete the schedule and create it again"
-              .formatted(Instant.ofEpochMilli(passedMs)));
+          "the clock was set back, and the times up to "
+              + Instant.ofEpochMilli(passedMs)
+              + " have already passed once: to publish them, delete the schedule and create it again");
     }
     return Optional.empty();
   }

@@ -153,9 +153,6 @@ class ForeignObjectsTest {
       PATCH /incoming-webhook/victim-incoming {'topic':'mine'}
       DELETE /incoming-webhook/victim-incoming
       POST /schedule {'name':'mine','topic':'victim-topic','cron':'* * * * *','value':1}
-      PATCH /schedule/victim-schedule {'topic':'mine'}
-      POST /schedule/victim-schedule/run
-      DELETE /schedule/victim-schedule
       POST /registry/c1/subjects/victim-topic-value/versions {'schemaType':'JSON','schema':'{}'}
       DELETE /registry/c1/subjects/victim-topic-value/versions/1
       DELETE /registry/c1/subjects/victim-topic-value
@@ -205,6 +202,9 @@ class ForeignObjectsTest {
       OPTIONS /ingest/victim-incoming
       GET /schedule
       GET /schedule/victim-schedule
+      PATCH /schedule/victim-schedule {'topic':'mine'}
+      POST /schedule/victim-schedule/run
+      DELETE /schedule/victim-schedule
       GET /registry/c1/subjects/victim-topic-value/versions
       GET /registry/c1/subjects/victim-topic-value/versions/1
       GET /registry/c1/subjects/victim-topic-value/versions/1/schema
@@ -427,6 +427,7 @@ class ForeignObjectsTest {
             "/group/victim-group",
             "/group/victim-kafka",
             "/queue",
+            "/schedule",
             "/webhook")) {
       String body = server.ok("root", withIds("GET " + path)).toString();
       state.add(body.replaceAll("\"(last_seen_at|lag_ms|age_ms)\":[^,}]*", ""));

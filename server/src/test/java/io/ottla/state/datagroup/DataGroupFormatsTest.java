@@ -231,6 +231,11 @@ class DataGroupFormatsTest {
   }
 
   @Test
+  void schedulesMatchGoldenFile() throws IOException {
+    verify(Golden.named("schedules"), commandsWithSchedules());
+  }
+
+  @Test
   void erasureMatchesGoldenFile() throws IOException {
     verify(Golden.named("erasure"), commandsWithErasure());
   }
@@ -366,24 +371,22 @@ class DataGroupFormatsTest {
             new TransactionCommand.RecordLosses(
                 List.of("orders"), List.of(EventLoss.completeIn("orders", 1)))),
         OfTransaction.of(new TransactionCommand.RecordRollbacks(List.of(new Rollback(5, 10_001)))),
-        OfTransaction.of(
-            new TransactionCommand.CommitScheduled(
-                0,
-                List.of(new ScheduleProgress.Advance(ORDERS, 0, 60_000)),
-                new TransactionPart(Owner.ANONYMOUS, 2, 3, append))),
-        OfTransaction.of(
-            new TransactionCommand.ReportScheduled(
-                Owner.ANONYMOUS,
-                ORDERS,
-                0,
-                List.of(new ScheduleProgress.Occurrence(ORDERS, 60_000, 2)))),
-        OfTransaction.of(
-            new TransactionCommand.RecordScheduled(
-                List.of(
-                    new ScheduleProgress.PublishedEvent(
-                        new ScheduleProgress.Occurrence(ORDERS, 60_000, 2), "orders", 0, 5)))),
-        OfTransaction.of(new TransactionCommand.ForgetSchedules(List.of(new UUID(7, 7)))),
         OfTransaction.of(new DeleteIds("", true, 1)));
+  }
+
+  private static List<DataCommand> commandsWithSchedules() {
+    var occurrence = new ScheduleProgress.Occurrence(new UUID(7, 7), 60_000, 2);
+    var report =
+        new TransactionCommand.ReportScheduled(Owner.ANONYMOUS, ORDERS, 0, List.of(occurrence));
+    var part =
+        new TransactionPart(
+            Owner.ANONYMOUS, 2, 3, DataEntryCodec.encode(List.of(OfTransaction.of(report))));
+    var advance = new ScheduleProgress.Advance(occurrence.scheduleId(), 0, 60_000);
+    var event = new ScheduleProgress.PublishedEvent(occurrence, "orders", 0, 5);
+    return List.of(
+        OfTransaction.of(new TransactionCommand.CommitScheduled(0, List.of(advance), part)),
+        OfTransaction.of(new TransactionCommand.RecordScheduled(List.of(event))),
+        OfTransaction.of(new TransactionCommand.ForgetSchedules(List.of(new UUID(8, 8)))));
   }
 
   private static DataCommand step(TransactionStep step) {
