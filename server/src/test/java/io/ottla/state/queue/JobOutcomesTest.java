@@ -12,7 +12,10 @@ import io.ottla.state.queue.QueueCommand.Ack;
 import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.Open;
 import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.testkit.Seeds;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -100,6 +103,27 @@ class JobOutcomesTest {
       assertThat(outcomes.get(offset)).isIn(UNKNOWN, null);
     }
     assertThat(outcomes.getLast()).isEqualTo(SUCCEEDED);
+  }
+
+  @Test
+  void atTheLimitOnQueueStateAnOutcomeIsRightOrUnknown() {
+    var random = new SplittableRandom(Seeds.current());
+    queue.setLimit(4000);
+    queue.open(ScanRules.NONE);
+    List<JobOutcome> actual = new ArrayList<>();
+
+    for (int i = 0; i < 2000; i++) {
+      long offset = queue.publish(0);
+      actual.add(random.nextBoolean() ? SUCCEEDED : DISCARDED);
+      settle(1, actual.getLast() == SUCCEEDED ? AckType.ACCEPT : AckType.REJECT);
+      queue.ack(new Ack(AckType.DISCARD, 0, offset, offset + 1));
+    }
+
+    List<JobOutcome> reported = outcomes();
+    assertThat(reported).contains(UNKNOWN, SUCCEEDED);
+    for (int offset = 0; offset < actual.size(); offset++) {
+      assertThat(reported.get(offset)).isIn(actual.get(offset), UNKNOWN);
+    }
   }
 
   @Test

@@ -83,8 +83,7 @@ class QueueModelTest {
           fairness     ~ QueueUpdate ~ !state.lastTakeBeganWithRetry ~ false
           isolation    ~ QueueView ~ hasSuspectInFlight() ? null ~ false ? null
           bounds       ~ QueueMemory ~ void enforceLimit() { ~ void enforceLimit() { if (true) return;
-          replicas     ~ QueueState ~ state.failed = in.readLong(); ~ in.readLong();
-          outcomes     ~ JobOutcomes ~ forget(recorded.removeLowestPage()) ~ recorded.removeLowestPage()
+          replicas     ~ QueueState ~ state.failed = in.getLong(); ~ in.getLong();
           outcomes     ~ QueueUpdate ~ if (!command.isWithdrawal()) { ~ if (false) {
           order        ~ QueueUpdate ~ = deliverLowest() ~ = delivered.isEmpty() ? deliverLowest() : deliverUntried()
           """)
