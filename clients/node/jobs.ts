@@ -42,7 +42,7 @@ export class Jobs {
     }
   }
 
-  /** Returns the selected jobs. They have their histories if they are selected by id or position. */
+  /** Returns the selected jobs. They have their histories and outcomes if they are selected by id or position. */
   async describe<T>(queue: string, jobs: JobSelector, options?: CallOptions): Promise<JobDescription<T>[]> {
     const descriptions = [];
     for await (const description of this.list<T>(queue, jobs, options)) descriptions.push(description);

@@ -173,6 +173,8 @@ export interface ChangedJobs {
 /** An event as one queue sees it. @experimental */
 export interface JobDescription<T = unknown> extends StoredEvent<T> {
   state: OpenEnum<JobState | 'cancelled' | 'finished'>;
+  /** How a finished or cancelled job has left the queue. */
+  outcome?: OpenEnum<'succeeded' | 'cancelled' | 'discarded' | 'filtered' | 'unknown'>;
   /** The number of attempts so far. */
   delivery: number;
   /** The current due time of a waiting job. The header `ottla-due` has the one that it was published with. */

@@ -134,6 +134,8 @@ test('the Node client in a backend', async (suite) => {
 
     const receipt = await ottla.publish(name, { value: 'by receipt' });
     assert.deepEqual((await ottla.jobs.describe(name, receipt)).map((found) => found.value), ['by receipt']);
+    await ottla.jobs.cancel(name, receipt);
+    assert.deepEqual([job.outcome, (await ottla.jobs.describe(name, receipt))[0].outcome], [undefined, 'cancelled']);
   });
 
   await it('selects jobs by conditions, across several requests', async ({ ottla, name, stop }) => {

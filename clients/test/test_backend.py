@@ -164,6 +164,7 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
 
         changed = [(await jobs.describe(self.name, job))[0] for job in (scheduled[0], scheduled[1], "a&b +")]
         self.assertEqual([job.state for job in changed], ["ready", "scheduled", "cancelled"])
+        self.assertEqual([job.outcome for job in changed], [None, None, "cancelled"])
         self.assertEqual([changed[1].due_at, scheduled[150].due_at], [tomorrow, tomorrow])
 
         receipt = await self.ottla.publish(self.name, "by receipt", delay=3600)

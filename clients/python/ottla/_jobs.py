@@ -21,6 +21,8 @@ class JobDescription(Event):
     """An event with its state in one queue. Stability: experimental."""
 
     state: JobState | Literal["cancelled", "finished"] | str
+    #: How a finished or cancelled job has left the queue.
+    outcome: Literal["succeeded", "cancelled", "discarded", "filtered", "unknown"] | str | None
     #: The number of attempts so far.
     delivery: int
     #: The current due time of a waiting job. The header `ottla-due` has the original due time.
@@ -55,7 +57,7 @@ class AsyncJobs:
                 yield _parse_job(fields)
 
     async def describe(self, queue: str, jobs: _Selector) -> Sequence[JobDescription]:
-        """Returns the selected jobs. They have their histories if they are selected by id or position."""
+        """Returns the selected jobs. They have their histories and outcomes if they are selected by id or position."""
         return [each async for each in self.list(queue, jobs)]
 
     async def count_by_error(self, queue: str, jobs: JobConditions) -> Mapping[str, int]:
@@ -164,6 +166,7 @@ def _parse_job(fields: Any) -> JobDescription:
     return JobDescription(
         **vars(parse_event(fields)),
         state=fields["state"],
+        outcome=fields.get("outcome"),
         delivery=fields["delivery"],
         due_at=_parse_time(fields.get("due_at")),
         lease_expires_at=_parse_time(fields.get("lease_expires_at")),

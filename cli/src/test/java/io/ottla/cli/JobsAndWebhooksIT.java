@@ -77,7 +77,9 @@ class JobsAndWebhooksIT {
     run("job cancel reminders r");
     run("job run-now reminders --topic reminders --partition 0 --offset 1");
 
-    assertThat(run("job describe reminders r")).contains("rescheduled", "cancelled");
+    assertThat(run("job describe reminders r"))
+        .contains("rescheduled")
+        .containsPattern("OUTCOME\\s+cancelled");
     awaitOutput("job list reminders ready --json", "\"ottla-id\":\"r#2\"");
     assertThat(attempt("", "job cancel reminders unknown").exitCode()).isEqualTo(3);
   }

@@ -133,7 +133,7 @@ public final class JobCommands {
 
   @Command(
       name = "describe",
-      description = {"Shows a job's state, value and history.", "Stability: stable."})
+      description = {"Shows a job's state, outcome, value and history.", "Stability: stable."})
   static final class JobDescribe extends JobSubcommand {
     @Override
     protected void run(OttlaAdmin admin) {

@@ -150,6 +150,9 @@ final class QueueTables {
 
   static void printJob(Console console, JobDescription job) {
     jobs(List.of(job)).print(console);
+    if (job.outcome() != null) {
+      new Table("OUTCOME").addRow(job.outcome()).printSection(console);
+    }
     new Table("VALUE").addRow(job.event().valueText()).printSection(console);
     Table table = new Table("AT", "CHANGE", "DELIVERY", "REASON");
     for (JobDescription.HistoryEntry entry : job.history()) {

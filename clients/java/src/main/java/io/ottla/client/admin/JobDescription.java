@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param event the event
  * @param state one of the states of {@link Jobs#list}, or {@code cancelled} or {@code finished}
+ * @param outcome how a finished or cancelled job has left the queue: {@code succeeded}, {@code
+ *     cancelled}, {@code discarded}, {@code filtered} or {@code unknown}; otherwise null
  * @param deliveries the number of attempts so far
  * @param dueAt the current due time of a waiting job; otherwise null
  * @param leaseExpiresAt when the lease of a job in flight ends; otherwise null
@@ -25,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public record JobDescription(
     ConsumerRecord event,
     String state,
+    @Nullable String outcome,
     long deliveries,
     @Nullable Instant dueAt,
     @Nullable Instant leaseExpiresAt,
@@ -55,6 +58,7 @@ public record JobDescription(
     return new JobDescription(
         event.record(),
         fields.text("state"),
+        fields.optionalText("outcome"),
         fields.count("delivery"),
         fields.optionalInstant("due_at"),
         fields.optionalInstant("lease_expires_at"),

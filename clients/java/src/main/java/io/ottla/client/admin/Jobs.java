@@ -88,7 +88,8 @@ public final class Jobs {
   }
 
   /**
-   * {@return the selected jobs, with their histories if they are selected by id or position}
+   * {@return the selected jobs, with their histories and outcomes if they are selected by id or
+   * position}
    *
    * @param queue the queue name
    * @param selector the jobs

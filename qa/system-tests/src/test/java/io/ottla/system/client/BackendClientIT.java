@@ -70,7 +70,7 @@ class BackendClientIT {
     ClientGuide.cancel(url);
 
     assertThat(admin.jobs(null).describe("renewal-mails", JobSelector.id("renewal-u42")))
-        .extracting(JobDescription::state)
+        .extracting(JobDescription::outcome)
         .containsExactly("cancelled");
     admin.deleteQueue(null, "renewal-mails", true);
   }
