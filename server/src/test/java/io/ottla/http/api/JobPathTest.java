@@ -8,6 +8,7 @@ import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.node.membership.PeerServices;
+import io.ottla.http.handler.queue.QueueRoutes;
 import io.ottla.http.handler.queue.QueueRoutes.QueueJson;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
@@ -68,6 +69,8 @@ class JobPathTest {
   /** The number of the query that fails as it does after a leader change, from 1; 0 for none. */
   private long rejectedQuery;
 
+  private ErrorCode rejection = ErrorCode.NO_LEADER;
+
   @BeforeAll
   static void startNodes() throws Exception {
     nodes = EmbeddedNodes.bootstrapWithStableLeaders(directory, Build.CURRENT);
@@ -125,6 +128,28 @@ class JobPathTest {
       assertThat(description.topics()).containsExactly(name);
     } while (leaderQueries.get() >= rejectedQuery);
     assertThat(rejectedQuery).isGreaterThan(2);
+  }
+
+  @Test
+  void failureOfAnyQueryAfterAChangeSaysThatTheQueueWasSaved() {
+    createQueue(1, 5);
+    rejection = ErrorCode.NOT_READY; // It ends the wait for a leader, as the timeout does.
+    List<String> details = new ArrayList<>();
+
+    do {
+      leaderQueries.set(0);
+      rejectedQuery++;
+      try {
+        QueueRoutes.describeSaved(
+            queueOn(1), saved -> QueueJson.of(nodes.services(1), Permissions.ALL, saved, true));
+      } catch (ServiceException e) {
+        details.add(e.error().detail());
+      }
+    } while (leaderQueries.get() >= rejectedQuery);
+
+    assertThat(details)
+        .hasSizeGreaterThan(2)
+        .allMatch(text -> text.startsWith(name + " was saved"));
   }
 
   @Test
@@ -258,7 +283,7 @@ class JobPathTest {
         group,
         (method, result) -> {
           if (method.equals("queryLeader") && leaderQueries.incrementAndGet() == rejectedQuery) {
-            throw new ServiceException(ErrorCode.NO_LEADER, "the leader has changed");
+            throw new ServiceException(rejection, "the leader has changed");
           }
           return result;
         });

@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** Routes that create, describe, alter and delete queues. Thread-safe. */
@@ -182,17 +183,14 @@ public final class QueueRoutes {
                 "filter",
                 "order"));
     QueueSettings defaults = QueueSettings.defaults(QueueSettings.EARLIEST);
+    Queues queues = services.queues(request.permissions(), MANAGE_QUEUE);
     return Reply.json(
-        201,
-        QueueJson.of(
-            services,
-            request.permissions(),
-            create(
-                services.queues(request.permissions(), MANAGE_QUEUE),
-                fields,
-                defaults,
-                Optional.empty()),
-            true));
+        201, toSavedJson(request, create(queues, fields, defaults, Optional.empty())));
+  }
+
+  private QueueJson toSavedJson(Request request, ServedQueue saved) {
+    return describeSaved(
+        saved, queue -> QueueJson.of(services, request.permissions(), queue, true));
   }
 
   public static ServedQueue create(
@@ -200,13 +198,14 @@ public final class QueueRoutes {
     String name = fields.requiredText("name");
     List<String> topics = parseTopics(fields);
     QueueSettings settings = parseSettingsUpdate(fields).apply(defaults);
-    return awaitSaved(queues.create(fields.text("cluster"), name, topics, settings, webhook));
+    return queues.create(fields.text("cluster"), name, topics, settings, webhook);
   }
 
-  /** Waits until a changed queue can be described. Otherwise the error says that it was saved. */
-  public static ServedQueue awaitSaved(ServedQueue saved) {
+  /** Describes a changed queue once it is ready. Any error says that the change was saved. */
+  public static <T extends Record> T describeSaved(
+      ServedQueue saved, Function<ServedQueue, T> describe) {
     try {
-      return saved.awaitReady();
+      return describe.apply(saved.awaitReady());
     } catch (ServiceException e) {
       String context = saved.queue().name() + " was saved, but not all of its partitions are ready";
       throw e.error().withContext(context).exception();
@@ -356,7 +355,7 @@ public final class QueueRoutes {
         fields.has("topics")
             ? queues.alter(fields.text("cluster"), queue, parseTopics(fields), change, isForced)
             : queues.alter(queue, change);
-    return Reply.json(200, QueueJson.of(services, request.permissions(), awaitSaved(saved), true));
+    return Reply.json(200, toSavedJson(request, saved));
   }
 
   private Reply delete(Request request) {

@@ -182,7 +182,9 @@ public final class WebhookRoutes {
     ServedQueue queue =
         QueueRoutes.create(
             managedQueues(request), fields, Webhooks.DEFAULT_SETTINGS, Optional.of(webhook));
-    return Reply.json(201, toJson(request, queue, Map.of(queue.queue().id(), webhook), true));
+    Map<UUID, Webhook> endpoints = Map.of(queue.queue().id(), webhook);
+    return Reply.json(
+        201, QueueRoutes.describeSaved(queue, ready -> toJson(request, ready, endpoints, true)));
   }
 
   record WebhookListJson(
@@ -298,7 +300,7 @@ public final class WebhookRoutes {
                     change,
                     isForced)
             : managedQueues(request).alter(queue, change);
-    return Reply.json(200, toJson(request, QueueRoutes.awaitSaved(saved), true));
+    return Reply.json(200, QueueRoutes.describeSaved(saved, ready -> toJson(request, ready, true)));
   }
 
   private Reply delete(Request request) {
