@@ -126,6 +126,7 @@ public enum ProblemKind {
       Severity.WARNING,
       "The endpoint asked for a delay with a Retry-After header. Wait, or send a test to resume"
           + " delivery."),
+  /** Since: the earliest of them became one. */
   DEAD_LETTERS(
       Severity.WARNING,
       "Fix the cause of their errors, and redrive all of them or those with one error. Discard the"
@@ -145,6 +146,7 @@ public enum ProblemKind {
   /** Since: the group last had a member or committed. */
   GROUP_WITHOUT_CONSUMERS(
       Severity.INFO, "Start a consumer, or delete the group if it is no longer used."),
+  /** Since: the earliest of them first failed. */
   RETRYING(
       Severity.INFO,
       "They are retried after their backoff. If their cause is fixed, you can run them now."),

@@ -90,6 +90,7 @@ final class QueueChecks {
       String dead = withError(queue, JobState.DEAD, counts.dead(), "dead letter");
       problems.add(
           problem(queue, ProblemKind.DEAD_LETTERS, "has " + dead)
+              .withSince(failedSince(queue, JobState.DEAD))
               .withCommandOnResource("job list --state dead --by-error")
               .withCommandOnResource("job redrive --all"));
     }
@@ -97,7 +98,9 @@ final class QueueChecks {
         condition.map(HealthProblem::kind).filter(CAUSES_OF_RETRIES::contains).isPresent();
     if (counts.retrying() > 0 && !explainsRetries) {
       String predicate = "has " + retries(queue, counts);
-      problems.add(withRetryCommands(problem(queue, ProblemKind.RETRYING, predicate)));
+      problems.add(
+          withRetryCommands(problem(queue, ProblemKind.RETRYING, predicate))
+              .withSince(failedSince(queue, JobState.RETRYING)));
     }
     return problems;
   }
@@ -185,6 +188,10 @@ final class QueueChecks {
     return problem
         .withCommandOnResource("job list --state retrying --by-error")
         .withCommandOnResource(RUN_RETRIES);
+  }
+
+  private static Optional<Instant> failedSince(ServedQueue queue, JobState state) {
+    return ServiceResult.of(() -> queue.failedSince(state)).toOptional().flatMap(time -> time);
   }
 
   /** Returns the time of an activity, or empty if no leader has seen it since it started. */

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -66,6 +67,10 @@ public final class JobHistory {
       return first <= offset && offset < end;
     }
 
+    private boolean overlaps(long from, long to) {
+      return first < to && from < end;
+    }
+
     private long heapBytes() {
       return ENTRY_BYTES + (reason.isEmpty() ? 0 : REASON_BYTES + 2L * reason.length());
     }
@@ -86,12 +91,29 @@ public final class JobHistory {
 
   /** Returns the entries that apply to any offset in {@code [first, end)}, oldest first. */
   Stream<Entry> within(long first, long end) {
-    return entries.stream().filter(entry -> entry.first() < end && first < entry.end());
+    return entries.stream().filter(entry -> entry.overlaps(first, end));
   }
 
   /** Returns whether any entry applies to an offset in {@code [first, end)}. */
   boolean overlaps(long first, long end) {
     return first < maxEnd && within(first, end).findAny().isPresent();
+  }
+
+  /** Returns the oldest matching entry of a type whose jobs have not been redriven since. */
+  Optional<Entry> firstSinceRedrive(Type type, Predicate<Entry> matches) {
+    for (int i = 0; i < entries.size(); i++) {
+      Entry entry = entries.get(i);
+      if (entry.type() == type
+          && matches.test(entry)
+          && entries.subList(i, entries.size()).stream()
+              .noneMatch(
+                  later ->
+                      later.type() == Type.REDRIVEN
+                          && later.overlaps(entry.first(), entry.end()))) {
+        return Optional.of(entry);
+      }
+    }
+    return Optional.empty();
   }
 
   /** Removes the oldest entries until the rest fit, and returns whether it removed any. */

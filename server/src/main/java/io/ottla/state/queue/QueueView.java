@@ -339,6 +339,27 @@ public final class QueueView {
     return List.copyOf(state.recentFailures.reversed());
   }
 
+  /**
+   * Returns when the earliest of the present dead letters became one or, for {@link
+   * JobState#RETRYING}, the earliest of the present retries first failed. It is later if the
+   * history has lost entries, and {@link QueueState#NEVER} if it has none.
+   */
+  public long failedSinceMs(JobState jobState) {
+    boolean isDead = jobState == JobState.DEAD;
+    List<PackedRangeSet> sets =
+        isDead ? List.of(state.dead) : List.of(state.retrying, state.suspects);
+    long recordedMs =
+        state
+            .history
+            .firstSinceRedrive(
+                isDead ? JobHistory.Type.DEAD_LETTERED : JobHistory.Type.FAILED,
+                entry -> sets.stream().anyMatch(set -> set.overlaps(entry.first(), entry.end())))
+            .map(JobHistory.Entry::timeMs)
+            .orElse(NEVER);
+    // An expired lease has no entry until a take finds it.
+    return isDead ? recordedMs : Math.min(recordedMs, dueMs(ifDue(state.leased.firstDue())));
+  }
+
   /** Returns the first page of the jobs in {@code [first, end)}, in one tracked state or in all. */
   public JobPage jobs(Optional<JobState> jobState, long first, long end) {
     return new JobLookup(this, jobState, first, end).page();

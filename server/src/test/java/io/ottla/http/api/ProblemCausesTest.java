@@ -20,6 +20,7 @@ import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -239,6 +240,30 @@ class ProblemCausesTest {
     awaitProblem("dead_letters", api, name);
     assertThat(post("/queue/$/discard", "{'error':'no order 7'}").get("count").asInt()).isOne();
     assertThat(post("/queue/$/discard", "{'error':'order <n>'}").get("count").asInt()).isEqualTo(2);
+  }
+
+  @Test
+  void deadLettersAndRetriesDateFromTheFirstFailureOfThoseThatRemain() {
+    createQueue("");
+    publish("");
+    ack("reject", "");
+    advance(Duration.ofMinutes(1));
+    post("/queue/$/redrive", "{'all':true}");
+    Instant deadAt = Instant.ofEpochMilli(NOW_MS.get());
+    ack("reject", "");
+    advance(Duration.ofSeconds(10));
+    publish("");
+    ack("release", ",'delay_ms':0");
+    advance(Duration.ofSeconds(10));
+    ack("release", IN_AN_HOUR);
+    publish("");
+    ack("accept", "");
+
+    JsonNode problems = get("/problems?name=$");
+
+    assertThat(problems.findValuesAsString("code")).containsExactly("dead_letters", "retrying");
+    assertThat(problems.findValuesAsString("since"))
+        .containsExactly(deadAt.toString(), deadAt.plusSeconds(10).toString());
   }
 
   @Test
