@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. Each description gives the first troubleshooting step, and docs/operations.md has a runbook.
+# Alert rules for Prometheus. Each description gives the first troubleshooting step, and docs/runbook.md has the others.
 # In prometheus.yml:
 #   rule_files: [alerts.yml]
 groups:

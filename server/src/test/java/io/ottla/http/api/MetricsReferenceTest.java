@@ -228,8 +228,8 @@ class MetricsReferenceTest {
 
   @Test
   void runbookHasOneEntryForEachAlert() throws IOException {
-    String text = Files.readString(docs().resolve("operations.md"));
-    String runbook = text.substring(text.indexOf("\n## Runbook\n"));
+    String text = Files.readString(docs().resolve("runbook.md"));
+    String runbook = text.substring(text.indexOf("\n## Alerts\n"));
 
     assertThat(runbook.lines().filter(line -> line.startsWith("### ")))
         .containsExactlyInAnyOrderElementsOf(
