@@ -61,7 +61,6 @@ final class PublishPass {
   private final ScheduleProgress progress;
   private final ProduceEvents produce;
   private final TransactionCoordinators transactions;
-  private final Scheduler.Counts counts;
   private final long epoch;
   private volatile boolean isComplete = true;
 
@@ -84,14 +83,12 @@ final class PublishPass {
       ServingCluster cluster,
       ScheduleProgress progress,
       ProduceEvents produce,
-      TransactionCoordinators transactions,
-      Scheduler.Counts counts) {
+      TransactionCoordinators transactions) {
     this.cluster = cluster;
     this.coordinator = cluster.dataGroup(ScheduleProgress.GROUP);
     this.progress = progress;
     this.produce = produce;
     this.transactions = transactions;
-    this.counts = counts;
     this.epoch = progress.epoch();
   }
 
@@ -241,8 +238,6 @@ final class PublishPass {
               }
               long bytes = events.stream().mapToLong(Event::sizeBytes).sum();
               produce.metrics().traffic().add(topic.id(), events.size(), bytes);
-              counts.events().add(events.size());
-              counts.missedTimes().add(occurrences.stream().mapToLong(Occurrence::missed).sum());
             });
   }
 

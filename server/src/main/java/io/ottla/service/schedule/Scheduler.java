@@ -16,7 +16,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,13 +37,6 @@ public final class Scheduler implements AutoCloseable {
   private final RecurringTask task;
   private final Map<ServingCluster, ClusterTimer> timers = new ConcurrentHashMap<>();
 
-  /** What this node has published for the schedules of one cluster. Thread-safe. */
-  public record Counts(LongAdder events, LongAdder missedTimes) {
-    Counts() {
-      this(new LongAdder(), new LongAdder());
-    }
-  }
-
   public Scheduler(
       TopicResolver resolver, ProduceEvents produce, TransactionCoordinators transactions) {
     this.resolver = resolver;
@@ -57,12 +49,6 @@ public final class Scheduler implements AutoCloseable {
 
   public void start() {
     task.start(Thread.ofVirtual());
-  }
-
-  /** Returns the counts of a cluster since this node began to serve it. */
-  public Counts counts(ServingCluster cluster) {
-    ClusterTimer timer = timers.get(cluster);
-    return timer == null ? new Counts() : timer.counts;
   }
 
   private Duration startPasses() {
@@ -80,7 +66,6 @@ public final class Scheduler implements AutoCloseable {
    */
   private final class ClusterTimer {
     private final ServingCluster cluster;
-    private final Counts counts = new Counts();
     private volatile boolean isRunning;
 
     /** What the last pass was started for. Any change replaces these objects. */
@@ -123,9 +108,7 @@ public final class Scheduler implements AutoCloseable {
         long untilNextMinuteMs = MINUTE_MS - Math.floorMod(nowMs, MINUTE_MS);
         return schedules.isEmpty() ? waitMs : Math.min(waitMs, untilNextMinuteMs);
       }
-      var pass =
-          new PublishPass(
-              cluster, leader.transactions().schedules(), produce, transactions, counts);
+      var pass = new PublishPass(cluster, leader.transactions().schedules(), produce, transactions);
       isRunning = true;
       Thread.ofVirtual().name("schedules-" + cluster.name()).start(() -> run(pass));
       return Long.MAX_VALUE;

@@ -79,7 +79,8 @@ class SchedulesTest {
         .contains("\"key\":\"k\"", "{\"a\":[1.50,{\"b\":\"é\"}]}", "\"h\":\"v\"")
         .contains("\"ottla-schedule\":\"s\"", "\"ottla-missed\":\"0\"")
         .contains("\"ottla-scheduled-at\":\"2027-01-01T01:30:00Z\"");
-    assertThat(api.get("/metrics").text()).contains("ottla_schedule_events_total{cluster=\"c\"} 1");
+    assertThat(api.get("/metrics").text())
+        .contains("ottla_topic_published_events_total{cluster=\"c\",topic=\"t\"} 1");
   }
 
   @Test

@@ -24,7 +24,6 @@ import io.ottla.service.monitoring.KafkaRequestMetrics;
 import io.ottla.service.monitoring.ProblemScope;
 import io.ottla.service.produce.ProduceMetrics;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.service.schedule.Scheduler;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.service.webhook.incoming.RequestSummary;
 import io.ottla.state.datagroup.LeaderReplica;
@@ -162,7 +161,6 @@ public final class GetMetrics implements RequestHandler {
       addSchemaVersions(scrape, cluster);
       addTransactions(scrape, cluster);
       addIncomingWebhooks(scrape, cluster);
-      addSchedules(scrape, cluster);
       addSchemaViolations(scrape, cluster);
     }
     services
@@ -268,12 +266,6 @@ public final class GetMetrics implements RequestHandler {
       scrape.add(metric, requests.repeated(), cluster.name(), webhook.name(), "repeated");
       scrape.add(metric, requests.rejected(), cluster.name(), webhook.name(), "rejected");
     }
-  }
-
-  private void addSchedules(Scrape scrape, ServingCluster cluster) {
-    Scheduler.Counts counts = services.scheduler().counts(cluster);
-    scrape.add(Metric.SCHEDULE_EVENTS, counts.events().sum(), cluster.name());
-    scrape.add(Metric.SCHEDULE_MISSED_TIMES, counts.missedTimes().sum(), cluster.name());
   }
 
   private static void addSchemaVersions(Scrape scrape, ServingCluster cluster) {

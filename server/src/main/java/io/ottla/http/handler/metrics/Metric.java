@@ -83,16 +83,6 @@ public enum Metric {
       "cluster",
       "webhook",
       "outcome"),
-  SCHEDULE_EVENTS(
-      COUNTER,
-      "ottla_schedule_events_total",
-      "[experimental] Events that schedules have published, without manual runs.",
-      "cluster"),
-  SCHEDULE_MISSED_TIMES(
-      COUNTER,
-      "ottla_schedule_missed_times_total",
-      "[experimental] Times of schedules that a later event stands for.",
-      "cluster"),
   WEBHOOK_REQUESTS(
       COUNTER,
       "ottla_webhook_requests_total",
