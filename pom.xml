@@ -51,6 +51,7 @@
     <snappy-java.version>1.1.10.13</snappy-java.version>
     <pcollections.version>5.0.0</pcollections.version>
     <caffeine.version>3.3.1</caffeine.version>
+    <cron-utils.version>9.2.1</cron-utils.version>
     <bucket4j.version>8.21.0</bucket4j.version>
     <nimbus-jose-jwt.version>10.11.1</nimbus-jose-jwt.version>
     <slf4j.version>2.0.20</slf4j.version>
@@ -161,6 +162,7 @@
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml-engine.version}</version></dependency>
       <dependency><groupId>org.pcollections</groupId><artifactId>pcollections</artifactId><version>${pcollections.version}</version></dependency>
       <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>${caffeine.version}</version></dependency>
+      <dependency><groupId>com.cronutils</groupId><artifactId>cron-utils</artifactId><version>${cron-utils.version}</version></dependency>
       <dependency><groupId>com.bucket4j</groupId><artifactId>bucket4j_jdk17-core</artifactId><version>${bucket4j.version}</version></dependency>
       <dependency><groupId>org.apache.httpcomponents.core5</groupId><artifactId>httpcore5</artifactId><version>${httpcore.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>apache5-client</artifactId><version>${aws-sdk.version}</version></dependency>
@@ -233,7 +235,7 @@
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
             <compilerArgs>
-              <arg>-Xlint:all,-processing,-classfile,-exports,-requires-automatic</arg>
+              <arg>-Xlint:all,-processing,-classfile,-exports,-requires-automatic,-path</arg>
               <arg>-Werror</arg>
               <!-- On an older JDK, Maven forks javac for each compilation. C1 and the serial collector minimize that cost. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>

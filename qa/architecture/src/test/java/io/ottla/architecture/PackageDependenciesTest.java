@@ -300,6 +300,7 @@ class PackageDependenciesTest {
   @ParameterizedTest
   @CsvSource({
     "ch.qos.logback, server",
+    "com.cronutils, service.schedule",
     "com.github.benmanes, platform.memory security state.datagroup state.metadata state.producer"
         + " state.transaction content cluster.api cluster.maintenance.scan service"
         + " storage.record storage.segment",

@@ -1,5 +1,16 @@
 package io.ottla.service.schedule;
 
+import com.cronutils.model.Cron;
+import com.cronutils.model.CronType;
+import com.cronutils.model.definition.CronDefinitionBuilder;
+import com.cronutils.model.field.CronFieldName;
+import com.cronutils.model.field.expression.Always;
+import com.cronutils.model.field.expression.And;
+import com.cronutils.model.field.expression.Between;
+import com.cronutils.model.field.expression.Every;
+import com.cronutils.model.field.expression.FieldExpression;
+import com.cronutils.model.field.expression.On;
+import com.cronutils.parser.CronParser;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import java.time.Instant;
@@ -8,20 +19,20 @@ import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 import java.time.zone.ZoneOffsetTransition;
 import java.time.zone.ZoneRules;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The five fields of a crontab(5) line, and the instants that they select in a time zone.
  * Immutable. All times are epoch milliseconds.
  *
- * <p>Daylight saving follows Debian's cron(8). If the minute or the hour begins with {@code *},
- * every instant whose local time matches is selected. Otherwise, the times in a skipped interval
- * become the instant after it, and a repeated time is selected only at its first instant.
+ * <p>The library only parses. Daylight saving follows Debian's cron(8). If the minute or the hour
+ * begins with {@code *}, every instant whose local time matches is selected. Otherwise, the times
+ * in a skipped interval become the instant after it, and a repeated time is selected only at its
+ * first instant.
  *
  * @param minutes a bit for each selected value, like the next four. Sunday is 7
  * @param needsBothDays whether a day must match both of its fields, as it must if one begins with
@@ -42,12 +53,11 @@ record CronExpression(
   /** Every date falls on every day of the week within 40 years. */
   private static final long SEARCH_MS = 41 * 366 * DAY_MS;
 
-  private static final Pattern ELEMENT =
-      Pattern.compile("(?:\\*|(\\w{1,3})(?:-(\\w{1,3}))?)(?:/(\\d{1,2}))?");
-  private static final List<String> MONTHS =
-      List.of("jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec");
-  private static final List<String> WEEKDAYS =
-      List.of("sun", "mon", "tue", "wed", "thu", "fri", "sat");
+  private static final CronParser PARSER =
+      new CronParser(CronDefinitionBuilder.instanceDefinitionFor(CronType.UNIX));
+
+  /** Excludes the library's extensions, such as a step without a range. */
+  private static final Pattern FIELD = Pattern.compile("(?!/|.*,/)[-*/,0-9A-Za-z]+");
 
   private static final LoadingCache<String, CronExpression> CACHE =
       Caffeine.newBuilder()
@@ -68,48 +78,40 @@ record CronExpression(
   }
 
   private static CronExpression parse(String text) {
-    String[] fields = text.strip().toLowerCase(Locale.ROOT).split(" +", -1);
-    if (fields.length != 5) {
+    String[] fields = text.strip().split(" +", -1);
+    if (fields.length != 5 || !Stream.of(fields).allMatch(FIELD.asMatchPredicate())) {
       throw new IllegalArgumentException("expected five fields, such as 30 2 * * MON-FRI");
     }
-    long weekdays = bits(fields[4].replace("-sun", "-7"), 0, 7, WEEKDAYS);
+    // The library reads SUN as 7, also where it begins a range.
+    Cron cron = PARSER.parse(text.toUpperCase(Locale.ROOT).replace("SUN-", "0-"));
+    long weekdays = bits(cron.retrieve(CronFieldName.DAY_OF_WEEK).getExpression(), 0, 7);
     return new CronExpression(
-        bits(fields[0], 0, 59, List.of()),
-        bits(fields[1], 0, 23, List.of()),
-        bits(fields[2], 1, 31, List.of()),
-        bits(fields[3], 1, 12, MONTHS),
+        bits(cron.retrieve(CronFieldName.MINUTE).getExpression(), 0, 59),
+        bits(cron.retrieve(CronFieldName.HOUR).getExpression(), 0, 23),
+        bits(cron.retrieve(CronFieldName.DAY_OF_MONTH).getExpression(), 1, 31),
+        bits(cron.retrieve(CronFieldName.MONTH).getExpression(), 1, 12),
         weekdays | (weekdays & 1) << 7,
         fields[2].startsWith("*") || fields[4].startsWith("*"),
         !fields[0].startsWith("*") && !fields[1].startsWith("*"));
   }
 
-  private static long bits(String field, int min, int max, List<String> names) {
-    long bits = 0;
-    for (String element : field.split(",", -1)) {
-      Matcher parts = ELEMENT.matcher(element);
-      if (!parts.matches()) {
-        throw new IllegalArgumentException("expected a value, a range or * in " + field);
+  private static long bits(FieldExpression field, int min, int max) {
+    return switch (field) {
+      case Always _ -> range(min, max, 1);
+      case On on -> 1L << on.getTime().getValue();
+      case And list ->
+          list.getExpressions().stream()
+              .mapToLong(element -> bits(element, min, max))
+              .reduce(0, (a, b) -> a | b);
+      case Between between ->
+          range((Integer) between.getFrom().getValue(), (Integer) between.getTo().getValue(), 1);
+      case Every every -> {
+        long base = bits(every.getExpression(), min, max);
+        int last = every.getExpression() instanceof On ? max : lastBit(base);
+        yield range(firstBit(base, 0), last, every.getPeriod().getValue());
       }
-      String from = parts.group(1);
-      String to = parts.group(2);
-      String step = parts.group(3);
-      int first = from == null ? min : valueOf(from, min, max, names);
-      int last = from == null || step != null ? max : first;
-      bits |=
-          range(
-              first,
-              to == null ? last : valueOf(to, min, max, names),
-              step == null ? 1 : Integer.parseInt(step));
-    }
-    return bits;
-  }
-
-  private static int valueOf(String text, int min, int max, List<String> names) {
-    int value = text.matches("\\d+") ? Integer.parseInt(text) : min + names.indexOf(text);
-    if (value < min || value > max) {
-      throw new IllegalArgumentException(text + " is not from " + min + " to " + max);
-    }
-    return value;
+      default -> throw new IllegalArgumentException("unsupported field " + field.asString());
+    };
   }
 
   private static long range(int first, int last, int step) {
