@@ -276,6 +276,18 @@ var RejectedValues;
 /** @typedef {{incoming_webhooks: !Array<IncomingWebhookDocument>}} */
 var IncomingWebhookList;
 
+/**
+ * A schedule, which also has the `key`, `value` and `headers` of `EventDocument`.
+ *
+ * @typedef {{name: string, cluster: string, cron: string, time_zone: string, topic: string, paused: boolean, owner: string,
+ *   next_times: !Array<string>, error: ?string,
+ *   last_event: ?{topic: string, partition: number, offset: number, scheduled_at: string, missed: number}}}
+ */
+var ScheduleDocument;
+
+/** @typedef {{schedules: !Array<!ScheduleDocument>}} */
+var ScheduleList;
+
 /** @typedef {{queues: !Array<QueueDocument>}} */
 var QueueList;
 

@@ -16,6 +16,7 @@ import { h, render, useEffect, useErrorBoundary, useState } from './preact.js';
 import { Queue } from './queue.js';
 import { Queues } from './queues.js';
 import { link, useRoute } from './route.js';
+import { Schedule, Schedules } from './schedules.js';
 import { Schemas, Subject } from './schemas.js';
 import { providerName, resumeSession, signInWithProvider, signInWithToken, signOut } from './session.js';
 import { Topic } from './topic.js';
@@ -30,6 +31,7 @@ const SECTIONS = [
   ['topics', 'Topics'],
   ['groups', 'Groups'],
   ['queues', 'Queues'],
+  ['schedules', 'Schedules'],
   ['webhooks', 'Webhooks'],
   ['schemas', 'Schemas'],
   ['backups', 'Backups'],
@@ -62,6 +64,10 @@ function viewOf([section = '', ...names]) {
       return h(Queues, { key });
     case 'queue':
       return h(Queue, { key, cluster: names[0], name: names[1], tab: names[2] });
+    case 'schedules':
+      return h(Schedules, { key });
+    case 'schedule':
+      return h(Schedule, { key, cluster: names[0], name: names[1] });
     case 'webhooks':
       return h(Webhooks, { key: section, tab: names[0] });
     case 'webhook':

@@ -25,8 +25,14 @@ function* tokens(text) {
   }
 }
 
-/** Parses a response with `events`, keeping each `value` as raw JSON text. So is a `key` that is not a string, with `is_key_json`. */
-export function parseEvents(text) {
+/**
+ * Parses a response with events, keeping each `value` as raw JSON text. So is a `key` that is not a string, with `is_key_json`.
+ *
+ * @param {string} text
+ * @param {number=} depth the nesting depth of an event's fields: 1 if they are those of the response itself
+ * @return {?}
+ */
+export function parseEvents(text, depth = EVENT_DEPTH) {
   let result = '';
   let copied = 0;
   let level = 0;
@@ -38,13 +44,13 @@ export function parseEvents(text) {
     const opens = token.text === '{' || token.text === '[';
     const closes = token.text === '}' || token.text === ']';
     const isJsonKey = name === '"key"' && token.text !== 'null' && !token.text.startsWith('"');
-    if (valueStart < 0 && level === EVENT_DEPTH && previous === ':' && (name === '"value"' || isJsonKey)) {
+    if (valueStart < 0 && level === depth && previous === ':' && (name === '"value"' || isJsonKey)) {
       valueStart = token.start;
       result += text.slice(copied, valueStart);
       suffix = isJsonKey ? ',"is_key_json":true' : '';
     }
     level += opens ? 1 : closes ? -1 : 0;
-    if (valueStart >= 0 && level === EVENT_DEPTH && !(closes && token.start === valueStart)) {
+    if (valueStart >= 0 && level === depth && !(closes && token.start === valueStart)) {
       result += JSON.stringify(text.slice(valueStart, token.end)) + suffix;
       copied = token.end;
       valueStart = -1;

@@ -62,6 +62,16 @@ export function canCreateWebhook() {
   return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('webhook:')));
 }
 
+/** Returns whether the user may create a schedule for some topic. */
+export function canCreateSchedule() {
+  return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('produce:')));
+}
+
+/** Returns whether the user may change, run and delete a schedule. */
+export function canChangeSchedule(schedule) {
+  return canOperate() || (schedule.owner === owner && canProduce(schedule.cluster, schedule.topic));
+}
+
 /** Returns whether the user may add versions to some subject. */
 export function canRegisterSchemas() {
   return canOperate() || (!isReadOnly() && permissions.some((grant) => grant.startsWith('register:')));

@@ -39,6 +39,7 @@ function pathToCure({ code, resource: { type, cluster, name } }) {
     case 'topic':
       return [type, cluster, name, ...(code === 'erasure_waiting' ? ['erasures'] : [])];
     case 'group':
+    case 'schedule':
       return [type, cluster, name];
     case 'queue':
     case 'webhook':

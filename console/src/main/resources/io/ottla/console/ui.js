@@ -68,6 +68,7 @@ const ICONS = {
   topics: 'M4 5h16v5H4zM4 14h16v5H4z',
   groups: 'M3 12h7M10 12l4-6h7M10 12h11M10 12l4 6h7',
   queues: 'M4 7v10M9 7v10M13 12h8M17 8l4 4-4 4',
+  schedules: 'M4 6h16v14H4zM4 11h16M8 3v5M16 3v5',
   webhooks: 'M21 3L10 14M21 3l-7 18-4-7-7-4z',
   backups: 'M4 12a8 8 0 1 0 2.5-5.8L4 8.5M4 4v4.5h4.5M12 8v4l3 2',
   access: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',

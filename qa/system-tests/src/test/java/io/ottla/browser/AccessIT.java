@@ -144,6 +144,38 @@ class AccessIT {
     assertThat(console.status()).hasText("Paused");
   }
 
+  @Test
+  void scheduleIsChangedOnlyByItsOwner() throws Exception {
+    console.click("Create a topic");
+    console.field("Name").fill("invoices");
+    console.click("Create");
+    assertThat(console.button("Publish")).isVisible();
+    switchUser("billing", "produce:invoices", "schedules");
+    console.click("Create a schedule");
+    console.field("Name").fill("monthly");
+    console.field("Cron expression").fill("0 0 1 * *");
+    console.field("Topic").fill("invoices");
+    console.click("Create");
+    console.click("Pause");
+    assertThat(console.status()).hasText("Paused");
+
+    switchUser("other", "produce:invoices", "schedule/c1/monthly");
+    assertThat(console.status()).hasText("Paused");
+    assertThat(console.button("Run now").or(console.button("Delete this schedule"))).hasCount(0);
+    switchUser("viewer", "describe:*", "schedule/c1/monthly");
+    assertThat(console.property("Content")).hasText("You are not permitted to see it.");
+    console.link("Schedules").click();
+    assertThat(console.rows("Schedules")).hasCount(1);
+    assertThat(console.button("Create a schedule")).hasCount(0);
+  }
+
+  private static void switchUser(String name, String permission, String view) throws Exception {
+    console.click("Sign out");
+    signIn(createToken(name, permission));
+    assertThat(console.page().locator("header strong")).hasText(name);
+    console.open(view);
+  }
+
   private static void createWebhook(String name) {
     console.open("webhooks");
     console.click("Create a webhook");

@@ -58,6 +58,8 @@ class AppearanceIT {
               Map.entry("queue/c1/mappers/finished", "Events of quakes"),
               Map.entry("queue/c1/mappers/settings", "Delete this queue"),
               Map.entry("queue/c1/by-network/blocked", "Clear key"),
+              Map.entry("schedules", "nightly"),
+              Map.entry("schedule/c1/nightly", "Next times"),
               Map.entry("webhooks", "Outgoing"),
               Map.entry("webhook/c1/alarms", "Test message"),
               Map.entry("webhook/c1/alarms/settings", "Delete this webhook"),
@@ -111,6 +113,9 @@ class AppearanceIT {
         "{'name':'sensors','topic':'orders','verification':'github','secret':'0123456789abcdef'}",
         201);
     console.post("/ingest/sensors", "{}", 401);
+    console.createTopic("reports");
+    console.post(
+        "/schedule", "{'name':'nightly','cron':'30 2 * * *','topic':'reports','value':{}}", 201);
     for (String schema : List.of("false", "true")) {
       console.post(
           "/registry/c1/subjects/quakes-value/versions",
@@ -276,6 +281,7 @@ class AppearanceIT {
     openAndCheckDialog("topic/c1/quakes?event=0-0&group=idle", "Skip for a group…");
     openAndCheckDialog("queues", "Create a queue");
     openAndCheckDialog("queue/c1/mappers/dead", "Redrive all");
+    openAndCheckDialog("schedules", "Create a schedule");
     openAndCheckDialog("webhooks", "Create a webhook");
     openAndCheckDialog("webhook/c1/alarms", "Test message");
     openAndCheckDialog("webhook/c1/alarms", "Resend a time range");

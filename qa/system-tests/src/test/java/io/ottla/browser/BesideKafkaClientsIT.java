@@ -102,6 +102,8 @@ class BesideKafkaClientsIT {
           "group/c1/consumer",
           "queues",
           "queue/c1/share",
+          "schedules",
+          "schedule/c1/leap-day",
           "webhooks",
           "webhook/c1/out",
           "incoming/c1/in",
@@ -125,6 +127,8 @@ class BesideKafkaClientsIT {
         "/incoming-webhook",
         "{'name':'in','topic':'quiet','verification':'gitlab','secret':'twenty-characters-long'}",
         201);
+    console.post(
+        "/schedule", "{'name':'leap-day','cron':'0 0 29 2 *','topic':'quiet','value':1}", 201);
     console.post("/registry/c1/subjects/orders-value/versions", "{'schema':'\\'string\\''}", 200);
     console.post("/queue", "{'name':'share','topics':['orders']}", 201);
     console.post("/events", "{'topic':'orders','value':1}", 201);
