@@ -227,7 +227,7 @@ var ThroughputDocument;
 /**
  * A job, which also has the fields of `EventDocument`.
  *
- * @typedef {{state: string, delivery: number, due_at: ?string, lease_expires_at: ?string, last_error: ?string,
+ * @typedef {{state: string, outcome: (string|undefined), delivery: number, due_at: ?string, lease_expires_at: ?string, last_error: ?string,
  *   history: !Array<{at: string, type: string, delivery: number, reason: ?string}>}}
  */
 var JobDocument;

@@ -28,6 +28,15 @@ export const JOB_STATES = [
   { name: 'finished', text: 'Finished', tone: 'idle' },
 ];
 
+/** How a finished or cancelled job left its queue, by the API's names. */
+const OUTCOMES = {
+  succeeded: { tone: 'good', text: 'Succeeded' },
+  cancelled: { tone: 'idle', text: 'Cancelled' },
+  discarded: { tone: 'error', text: 'Discarded' },
+  filtered: { tone: 'idle', text: 'Filtered' },
+  unknown: { tone: 'idle', text: 'Unknown' },
+};
+
 /** Returns the id that a job or an attempt's event was published with, or else its position. */
 export function jobName(job) {
   return job.id || job.headers?.['ottla-id'] || `${job.topic} ${job.partition} / ${job.offset}`;
@@ -117,14 +126,14 @@ function waitingJobButtons(commands, queue, job) {
   ];
 }
 
-/** Shows the job with a `reference` from `jobRef`, or else the unfinished jobs and dead letters that were published with `id`. */
+/** Shows the job with a `reference` from `jobRef`, or else the jobs that were published with `id`. */
 export function JobDialog({ queue, reference, id, onChange }) {
   const [topic, partition, offset] = reference?.split('/') ?? [];
   const load = async (signal) => {
     // An id never selects more jobs than fit on the largest page.
     const { events, unreadable = [] } = await fetchJobs(queue, reference ? { topic, partition, offset } : { id, limit: MAX_LIMIT }, signal);
     if (!reference && events.length === 1 && unreadable.length === 0) {
-      updateQuery({ id: '', job: jobRef(events[0]) }); // only its position finds a job after it has finished
+      updateQuery({ id: '', job: jobRef(events[0]) }); // a later event may have the same id
       return null;
     }
     return { jobs: events, unreadable };
@@ -147,8 +156,10 @@ export function JobDialog({ queue, reference, id, onChange }) {
   );
 }
 
+/** Shows the outcome of a job if it has one, and otherwise its state. */
 function StateBadge({ job }) {
-  return h(Badge, JOB_STATES.find(({ name }) => name === job.state) ?? { tone: 'idle', text: job.state });
+  const badge = job.outcome ? OUTCOMES[job.outcome] : JOB_STATES.find(({ name }) => name === job.state);
+  return h(Badge, badge ?? { tone: 'idle', text: job.outcome ?? job.state });
 }
 
 function JobChoice({ jobs, unreadable }) {
@@ -162,7 +173,10 @@ function JobChoice({ jobs, unreadable }) {
 
 function JobDetails({ queue, job, commands }) {
   const items = [
-    ['State', h(StateBadge, { job })],
+    [
+      job.outcome ? 'Outcome' : 'State',
+      [h(StateBadge, { job }), job.outcome === 'unknown' && h('div', { class: 'hint' }, 'The queue no longer knows how this job ended.')],
+    ],
     ['Key', h(Key, { event: job })],
     job.delivery > 0 && ['Attempts', `${number(job.delivery)} of ${number(queue.max_deliveries)}`],
     job.lease_expires_at && ['Lease expires', timeToSecond(job.lease_expires_at)],

@@ -8,12 +8,13 @@ import { DeadLettersByError } from './job-selection.js';
 import { JobDialog, JobLink, JOB_STATES } from './job.js';
 import { Jobs } from './jobs.js';
 import { useLive } from './live.js';
+import { SearchForm } from './pagination.js';
 import { canManageQueue } from './permissions.js';
 import { h, useEffect, useRef } from './preact.js';
 import { Problems } from './problems.js';
 import { backlogOf, conditionOf } from './queue-health.js';
 import { editCommand, pauseButton, QueueSettings, resourceOf, sourceProperties } from './queue-settings.js';
-import { link, useRoute } from './route.js';
+import { link, updateQuery, useRoute } from './route.js';
 import { Rows } from './table.js';
 import { QueueThroughput } from './traffic.js';
 import { Badge, Loaded, PropertyCard, RelativeTime, Section, Stats, Tabs, View } from './ui.js';
@@ -131,15 +132,18 @@ export function QueueTabs({ queue, tab, firstTabs = [], onChange, children }) {
   ];
 }
 
-/** The server keeps no list of finished jobs, so this leads to their events. */
+/** The server keeps no list of finished jobs, so they are found by their id or their event. */
 function FinishedJobs({ queue }) {
   const linkTo = (topic) => h('li', { key: topic }, h('a', { href: link(['topic', queue.cluster, topic]) }, `Events of ${topic}`));
-  return h(
-    'div',
-    { class: 'empty' },
-    'A finished job remains in its topic as an event. Open the event, and choose this queue to see the history of the job.',
-    h('ul', { class: 'plain' }, queue.topics.map(linkTo)),
-  );
+  return [
+    h(SearchForm, { label: 'Job id', onSearch: (id) => updateQuery({ id }) }),
+    h(
+      'div',
+      { class: 'empty' },
+      'Finished jobs are not listed. To see the outcome of one, find it by its id, or open its event and choose this queue.',
+      h('ul', { class: 'plain' }, queue.topics.map(linkTo)),
+    ),
+  ];
 }
 
 const jobColumn = (name) => ({ name, show: (job) => h(JobLink, { job }) });

@@ -334,6 +334,11 @@ final class ConsoleExtension
     return page.locator(".stats dt:text-is('" + name + "') + dd");
   }
 
+  /** Locates the value of an entry in a list of properties. */
+  Locator property(String name) {
+    return page.locator(".facts dt:text-is('" + name + "') + dd");
+  }
+
   Locator dialog() {
     return page.getByRole(AriaRole.DIALOG);
   }

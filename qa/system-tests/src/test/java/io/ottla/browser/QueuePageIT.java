@@ -87,6 +87,25 @@ class QueuePageIT {
   }
 
   @Test
+  void outcomeOfAJobIsFoundByItsId() throws Exception {
+    console.createTopic("parcels");
+    console.post("/queue", "{'name':'courier','topics':['parcels']}", 201);
+    console.post("/events?topic=parcels", "{'id':'delivered','value':1}", 201);
+    String lease =
+        console.post("/queue/courier/take", "{'wait_ms':20000}", 200).required("lease").asString();
+    console.post("/queue/courier/ack", "{'accept':'%s'}".formatted(lease), 200);
+    console.post("/events?topic=parcels", "{'id':'recalled','value':2,'delay_ms':3600000}", 201);
+    console.post("/queue/courier/cancel", "{'id':'recalled'}", 200);
+    console.open("queue/c1/courier/finished");
+
+    console.search("Job id", "delivered");
+    assertThat(console.property("Outcome")).hasText("Succeeded");
+    console.click("Close");
+    console.search("Job id", "recalled");
+    assertThat(console.property("Outcome")).hasText("Cancelled");
+  }
+
+  @Test
   void finishedJobIsFoundThroughItsEvent() throws Exception {
     console.createTopic("letters");
     console.post("/queue", "{'name':'postman','topics':['letters']}", 201);
