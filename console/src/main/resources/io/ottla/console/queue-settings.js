@@ -111,7 +111,7 @@ function settingFields(resource, queue) {
 /** Returns the inputs for the name of a new resource and, if there are several clusters, for its cluster. */
 export function useNameFields() {
   const clusters = useLive((signal) => getAll('/cluster', 'clusters', {}, signal), [], NO_POLLING).value?.clusters ?? [];
-  const options = [{ value: '', label: 'The one that has the topic' }, ...clusters.map((cluster) => cluster.name)];
+  const options = [{ value: '', label: 'The default cluster' }, ...clusters.map((cluster) => cluster.name)];
   return [
     { name: 'name', label: 'Name', input: { required: true } },
     ...(clusters.length > 1 ? [{ name: 'cluster', label: 'Cluster', input: { options } }] : []),
