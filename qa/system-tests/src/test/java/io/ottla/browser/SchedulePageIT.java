@@ -63,8 +63,7 @@ class SchedulePageIT {
     console.link("digest").click();
 
     console.click("Edit");
-    assertThat(console.dialog().getByLabel("Value"))
-        .hasValue(LARGE_NUMBER);
+    assertThat(console.dialog().getByLabel("Value")).hasValue(LARGE_NUMBER);
     console.field("Cron expression").fill("0 0 30 2 *");
     console.click("Save");
     assertThat(console.field("Cron expression")).hasAttribute("aria-invalid", "true");
