@@ -1,7 +1,9 @@
 package io.ottla.security.oidc;
 
 import com.google.common.base.Ascii;
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.audit.AuditedRequest;
@@ -9,6 +11,7 @@ import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Owner;
 import io.ottla.security.authorization.Permissions;
+import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -17,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +33,9 @@ record IdentityProvider(ProviderConfig config, ProviderKeys keys, String ownerKi
   private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
   private static final int MAX_QUOTED_CHARS = 200;
 
+  /** RFC 9068 defines the types of access tokens. Most providers use JWT, or no type. */
+  private static final Set<String> TYPES = Set.of("jwt", "at+jwt", "application/at+jwt");
+
   /** Keeps one end user of an application from taking the streams and memory of the others. */
   private static final int MAX_END_USER_REQUESTS = 32;
 
@@ -38,7 +45,8 @@ record IdentityProvider(ProviderConfig config, ProviderKeys keys, String ownerKi
    *
    * @throws ServiceException naming the claim that is not acceptable or grants nothing
    */
-  Principal toPrincipal(JWTClaimsSet claims, Instant now) {
+  Principal toPrincipal(SignedJWT token, Instant now) {
+    JWTClaimsSet claims = claimsOf(token);
     validate(claims, now);
     Map<String, Object> json = new HashMap<>(claims.toJSONObject());
     json.values().removeIf(Objects::isNull);
@@ -67,6 +75,21 @@ record IdentityProvider(ProviderConfig config, ProviderKeys keys, String ownerKi
               .formatted(quote(name), config.claim(), quote(granting)));
     }
     return principal;
+  }
+
+  private static JWTClaimsSet claimsOf(SignedJWT token) {
+    JOSEObjectType type = token.getHeader().getType();
+    if (type != null && !TYPES.contains(Ascii.toLowerCase(type.getType()))) {
+      throw new ServiceException(
+          ErrorCode.UNAUTHENTICATED,
+          "The token's header \"typ\" is %s, but must be JWT or at+jwt.".formatted(quote(type)));
+    }
+    try {
+      return token.getJWTClaimsSet();
+    } catch (ParseException e) {
+      throw new ServiceException(
+          ErrorCode.UNAUTHENTICATED, "The token has a malformed claim: " + quote(e.getMessage()));
+    }
   }
 
   private void validate(JWTClaimsSet claims, Instant now) {

@@ -6,12 +6,11 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
-import com.nimbusds.jose.JOSEObjectType;
-import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.ottla.platform.concurrent.LogThrottle;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.memory.CacheBudget;
+import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Authenticator;
@@ -28,10 +27,8 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,9 +47,6 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
 
   private static final int MAX_CACHE_BYTES = CacheBudget.VERIFIED_JWTS.bytes();
   private static final int MAX_TOKEN_CHARS = 16 * 1024;
-
-  /** RFC 9068 defines the types of access tokens. Most providers use JWT, or no type. */
-  private static final Set<String> TYPES = Set.of("jwt", "at+jwt", "application/at+jwt");
 
   private final List<IdentityProvider> providers = new ArrayList<>();
   private final List<RecurringTask> refreshTasks = new ArrayList<>();
@@ -91,8 +85,12 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
 
   @Override
   public Optional<Principal> authenticate(String credentials) {
-    if (credentials.length() > MAX_TOKEN_CHARS || credentials.indexOf('.') < 0) {
+    if (credentials.indexOf('.') < 0) {
       return Optional.empty();
+    }
+    if (credentials.length() > MAX_TOKEN_CHARS) {
+      throw new ServiceException(
+          ErrorCode.UNAUTHENTICATED, "A JWT may have at most " + MAX_TOKEN_CHARS + " characters.");
     }
     HashCode hash = Hashing.sha256().hashString(credentials, UTF_8);
     Principal cached = verifiedTokens.getIfPresent(hash);
@@ -105,7 +103,7 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
   }
 
   /** A well-formed token whose signature has not been verified. */
-  private record ParsedToken(SignedJWT jwt, JWTClaimsSet claims) {}
+  private record ParsedToken(SignedJWT jwt, Map<String, Object> claims) {}
 
   private static Optional<ParsedToken> parse(String token) {
     if (!hasCompactSyntax(token)) {
@@ -113,10 +111,8 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
     }
     try {
       SignedJWT jwt = SignedJWT.parse(token);
-      JOSEObjectType type = jwt.getHeader().getType();
-      return type == null || TYPES.contains(type.getType().toLowerCase(Locale.ROOT))
-          ? Optional.of(new ParsedToken(jwt, jwt.getJWTClaimsSet()))
-          : Optional.empty();
+      return Optional.ofNullable(jwt.getPayload().toJSONObject())
+          .map(claims -> new ParsedToken(jwt, claims));
     } catch (ParseException | RuntimeException e) {
       // For some malformed headers, Nimbus throws unchecked exceptions.
       return Optional.empty();
@@ -147,10 +143,10 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
       return Optional.empty();
     }
     try {
-      return Optional.of(signer.toPrincipal(token.claims(), clock.instant()));
+      return Optional.of(signer.toPrincipal(token.jwt(), clock.instant()));
     } catch (ServiceException e) {
       // The client may not show the error to whoever can change the configuration.
-      if (rejectionLog.tryAcquire(String.valueOf(token.claims().getSubject()))) {
+      if (rejectionLog.tryAcquire(String.valueOf(token.claims().get("sub")))) {
         LOG.info("rejected token: issuer={} reason={}", signer.config().issuer(), e.getMessage());
       }
       throw e;
@@ -160,7 +156,7 @@ public final class JwtAuthenticator implements Authenticator, AutoCloseable {
   /** A token of an unknown issuer is invalid in any case, but its signer can name the claim. */
   private Optional<IdentityProvider> findSigner(ParsedToken token) {
     for (IdentityProvider provider : providers) {
-      if (provider.config().issuer().equals(token.claims().getIssuer())) {
+      if (provider.config().issuer().equals(token.claims().get("iss"))) {
         return provider.keys().verify(token.jwt()) ? Optional.of(provider) : Optional.empty();
       }
     }

@@ -203,6 +203,28 @@ class JwtAuthenticatorTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"exp,'1800000000'", "iat,2026-01-01", "aud,", "jti,"})
+  void namesClaimOfTheWrongTypeOnlyInASignedToken(String claim, String text) throws Exception {
+    Map<String, Object> json = new HashMap<>(claims().build().toJSONObject());
+    json.put(claim, text == null ? 5 : text);
+    JWSHeader header = new JWSHeader.Builder(JWSAlgorithm.ES256).keyID("k1").build();
+    var signed = new JWSObject(header, new Payload(json));
+    signed.sign(new ECDSASigner(key));
+    var forged = new JWSObject(header, new Payload(json));
+    forged.sign(new ECDSASigner(newKey("k1")));
+
+    assertRejected(signed.serialize(), " " + claim);
+    assertThat(provider.authenticate(forged.serialize())).isEmpty();
+  }
+
+  @Test
+  void namesTheLimitForATokenWithTooManyGroups() throws Exception {
+    String token = sign(claims().claim("groups", Collections.nCopies(2200, "web")), key);
+
+    assertRejected(token, "at most 16384 characters");
+  }
+
+  @ParameterizedTest
   @CsvSource({"JWT,true", "at+jwt,true", "application/at+JWT,true", "logout+jwt,false"})
   void acceptsOnlyTheTypesOfAccessTokens(String type, boolean isAccepted) throws Exception {
     JWSHeader header =
@@ -210,7 +232,11 @@ class JwtAuthenticatorTest {
     SignedJWT token = new SignedJWT(header, claims().build());
     token.sign(new ECDSASigner(key));
 
-    assertThat(provider.authenticate(token.serialize()).isPresent()).isEqualTo(isAccepted);
+    if (isAccepted) {
+      assertThat(provider.authenticate(token.serialize())).isPresent();
+    } else {
+      assertRejected(token.serialize(), "\"typ\" is " + type);
+    }
   }
 
   @Test
