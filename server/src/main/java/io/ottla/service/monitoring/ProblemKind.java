@@ -136,7 +136,7 @@ public enum ProblemKind {
       Severity.WARNING,
       "Its latest request was rejected within the last hour. Read the reason, and compare the"
           + " secret with the provider's."),
-  /** Since: the timestamp of the oldest uncommitted event. */
+  /** Since: the oldest uncommitted event began to wait. */
   GROUP_LAGGING(
       Severity.WARNING,
       "Check that its consumers make progress and commit. Add consumers if they are too slow, or"
