@@ -2,6 +2,7 @@ package io.ottla.server;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.ottla.platform.disk.IoFailure;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.InvalidConfigurationException;
 import io.ottla.server.config.SettingFlags;
@@ -61,7 +62,7 @@ public final class ConfigMain implements Callable<Integer> {
     } catch (InvalidConfigurationException e) {
       return e.report(spec.commandLine().getErr());
     } catch (IOException e) {
-      spec.commandLine().getErr().println("ottla: " + StartFailure.reason(e));
+      spec.commandLine().getErr().println("ottla: " + IoFailure.reason(e));
       return CommandLine.ExitCode.USAGE;
     }
   }

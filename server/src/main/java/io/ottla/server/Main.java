@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import io.ottla.platform.disk.IoFailure;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.InvalidConfigurationException;
 import io.ottla.server.config.SettingFlags;
@@ -78,7 +79,7 @@ public final class Main implements Callable<Integer> {
     } catch (InvalidConfigurationException e) {
       return e.report(spec.commandLine().getErr());
     } catch (IOException e) {
-      System.err.println("ottla: cannot start: " + StartFailure.reason(e));
+      System.err.println("ottla: cannot start: " + IoFailure.reason(e));
       return 1;
     }
     RunningServer server = new RunningServer(configuration);

@@ -1,6 +1,7 @@
 package io.ottla.server;
 
 import io.ottla.cluster.runtime.OfflineRecovery;
+import io.ottla.platform.disk.IoFailure;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceException;
 import java.io.IOException;
@@ -144,7 +145,7 @@ public final class RecoverMain implements Callable<Integer> {
       runRecovery(recovery, mode).forEach(System.out::println);
       return 0;
     } catch (IOException | ServiceException e) {
-      return fail(e.getMessage());
+      return fail(IoFailure.reason(e));
     }
   }
 

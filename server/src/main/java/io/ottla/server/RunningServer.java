@@ -1,6 +1,7 @@
 package io.ottla.server;
 
 import io.ottla.cluster.api.SafeMode;
+import io.ottla.platform.disk.IoFailure;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import java.io.Closeable;
@@ -58,7 +59,7 @@ final class RunningServer {
       wiring = Wiring.open(configuration, this::onFatalError, () -> stopRequested.getCount() == 0);
     } catch (IOException | UncheckedIOException e) {
       LOG.debug("server failed to start", e);
-      System.err.println("ottla: cannot start: " + StartFailure.reason(e));
+      System.err.println("ottla: cannot start: " + IoFailure.reason(e));
       return 1;
     }
     if (configuration.get(Settings.SAFE_MODE)) {

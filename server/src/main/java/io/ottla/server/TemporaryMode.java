@@ -1,5 +1,6 @@
 package io.ottla.server;
 
+import io.ottla.platform.disk.IoFailure;
 import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,7 +30,7 @@ final class TemporaryMode {
       new SystemDisk().deleteTree(directory);
     } catch (IOException e) {
       // Logging has already been shut down.
-      System.err.println("ottla: cannot delete " + directory + ": " + StartFailure.reason(e));
+      System.err.println("ottla: cannot delete " + directory + ": " + IoFailure.reason(e));
     }
   }
 
@@ -48,7 +49,7 @@ final class TemporaryMode {
       System.in.transferTo(OutputStream.nullOutputStream());
       System.err.println("ottla: stopping the temporary server, because its input has ended");
     } catch (IOException e) {
-      System.err.println("ottla: stopping the temporary server: " + StartFailure.reason(e));
+      System.err.println("ottla: stopping the temporary server: " + IoFailure.reason(e));
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.ottla.cli.terminal;
 
 import io.ottla.client.OttlaException;
+import io.ottla.platform.disk.IoFailure;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -47,7 +48,7 @@ public final class ErrorReporter
         yield ExitCode.USAGE;
       }
       case IOException e -> {
-        printError("I/O error: " + e.getMessage());
+        printError("I/O error: " + IoFailure.reason(e));
         yield ExitCode.FAILED;
       }
       default -> {

@@ -1,4 +1,4 @@
-package io.ottla.server;
+package io.ottla.platform.disk;
 
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -6,14 +6,12 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
-/**
- * Formats startup failures for users. Some file system exceptions contain only a path and no
- * reason.
- */
-final class StartFailure {
-  private StartFailure() {}
+/** Formats the failures of commands for users. Stateless. */
+public final class IoFailure {
+  private IoFailure() {}
 
-  static String reason(Exception failure) {
+  /** Returns the message, and adds the reason to one that consists only of a path. */
+  public static String reason(Exception failure) {
     return switch (failure) {
       case UncheckedIOException e -> reason(e.getCause());
       case FileSystemException e when e.getReason() == null ->

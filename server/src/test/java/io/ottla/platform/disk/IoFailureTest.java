@@ -1,4 +1,4 @@
-package io.ottla.server;
+package io.ottla.platform.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,15 +8,15 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import org.junit.jupiter.api.Test;
 
-class StartFailureTest {
+class IoFailureTest {
   @Test
   void addsReasonToExceptionThatOnlyNamesFile() {
-    assertThat(StartFailure.reason(new AccessDeniedException("/d")))
+    assertThat(IoFailure.reason(new AccessDeniedException("/d")))
         .isEqualTo("/d: permission denied");
-    assertThat(StartFailure.reason(new UncheckedIOException(new AccessDeniedException("/d"))))
+    assertThat(IoFailure.reason(new UncheckedIOException(new AccessDeniedException("/d"))))
         .isEqualTo("/d: permission denied");
-    assertThat(StartFailure.reason(new FileSystemException("/d", null, "Read-only file system")))
+    assertThat(IoFailure.reason(new FileSystemException("/d", null, "Read-only file system")))
         .isEqualTo("/d: Read-only file system");
-    assertThat(StartFailure.reason(new IOException("in use"))).isEqualTo("in use");
+    assertThat(IoFailure.reason(new IOException("in use"))).isEqualTo("in use");
   }
 }
