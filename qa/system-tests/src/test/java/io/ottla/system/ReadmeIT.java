@@ -59,6 +59,10 @@ class ReadmeIT {
   private static final Pattern REQUEST_AND_RESPONSE =
       Pattern.compile("```\\n(curl [^`]*)\\n```\\n```json\\n([^`]*)\\n```");
 
+  /** The requests of the first screen, and the response to the last one. */
+  private static final Pattern FIRST_EXAMPLE =
+      Pattern.compile("```sh\\n(curl [^`]*)\\n```\\n```json\\n([^`]*)\\n```");
+
   @TempDir private static Path directory;
 
   private static TestServer fixture;
@@ -90,27 +94,64 @@ class ReadmeIT {
     server = ServerProcess.start(command, HangTimeout.DURATION);
     api = new Api(server.url());
 
+    EXCHANGES.addAll(runExamples(REQUEST_AND_RESPONSE, server));
+  }
+
+  private static List<Exchange> runExamples(Pattern examples, ServerProcess target)
+      throws IOException, InterruptedException {
     String readme = Files.readString(Path.of("../../README.md"));
-    for (MatchResult match : REQUEST_AND_RESPONSE.matcher(readme).results().toList()) {
-      String script = match.group(1).replace(":8080", ":" + server.url().getPort());
-      EXCHANGES.add(new Exchange(match.group(1), match.group(2), run("bash", "-c", script)));
+    List<Exchange> exchanges = new ArrayList<>();
+    for (MatchResult match : examples.matcher(readme).results().toList()) {
+      String script = match.group(1).replace(":8080", ":" + target.url().getPort());
+      String lastResponse = run("bash", "-c", script).strip().lines().toList().getLast();
+      exchanges.add(new Exchange(match.group(1), match.group(2), lastResponse));
     }
+    return exchanges;
   }
 
   @Test
   void fiveRequestsReturnTheDocumentedResponses() {
-    assertThat(EXCHANGES).as("five requests, one of them in two forms").hasSize(6);
-    for (Exchange exchange : EXCHANGES) {
-      String pattern =
-          Arrays.stream(withoutTimestamps(exchange.documented()).split("…", -1))
-              .map(Pattern::quote)
-              .collect(joining(".*"));
-      assertThat(withoutTimestamps(exchange.actual().strip()))
-          .as(exchange.command())
-          .matches(pattern);
-    }
+    assertThat(EXCHANGES)
+        .as("five requests, one of them in two forms")
+        .hasSize(6)
+        .allSatisfy(ReadmeIT::assertDocumented);
     assertThat(Api.parse(EXCHANGES.getFirst().actual()).required("brokers")).hasSize(3);
     assertThat(fixture.dataDirectory().resolve("main")).isDirectory();
+  }
+
+  @Test
+  void firstExampleWorksAfterTheFiveRequests() throws IOException, InterruptedException {
+    assertThat(runExamples(FIRST_EXAMPLE, server))
+        .hasSize(1)
+        .allSatisfy(ReadmeIT::assertDocumented);
+  }
+
+  @Test
+  @Tag("merge")
+  void fiveRequestsWorkAfterTheFirstExample(@TempDir Path otherDirectory)
+      throws IOException, InterruptedException {
+    try (var fresh = new TestServer(otherDirectory).start();
+        var freshApi = new Api(fresh.url())) {
+      List<Exchange> first = runExamples(FIRST_EXAMPLE, fresh);
+      List<Exchange> five = runExamples(REQUEST_AND_RESPONSE, fresh);
+
+      assertThat(first).hasSize(1).allSatisfy(ReadmeIT::assertDocumented);
+      assertThat(five.getFirst().actual()).contains("\"code\":\"cluster_exists\"");
+      assertThat(five.subList(1, 6)).allSatisfy(ReadmeIT::assertDocumented);
+      JsonNode implicit = freshApi.get("/cluster/main").expect(200);
+      JsonNode requested = Api.parse(EXCHANGES.getFirst().actual());
+      for (String field : List.of("num_brokers", "log_directory", "partitions", "retention_ms")) {
+        assertThat(implicit.required(field)).as(field).isEqualTo(requested.required(field));
+      }
+    }
+  }
+
+  private static void assertDocumented(Exchange exchange) {
+    String pattern =
+        Arrays.stream(withoutTimestamps(exchange.documented()).split("…", -1))
+            .map(Pattern::quote)
+            .collect(joining(".*"));
+    assertThat(withoutTimestamps(exchange.actual())).as(exchange.command()).matches(pattern);
   }
 
   private static String withoutTimestamps(String json) {
