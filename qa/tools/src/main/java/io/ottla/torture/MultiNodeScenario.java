@@ -6,6 +6,7 @@ import io.ottla.torture.load.Workload;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeFaults;
 import io.ottla.torture.nodes.Probes;
+import io.ottla.torture.nodes.Schedules;
 import io.ottla.torture.run.Run;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
@@ -74,10 +75,12 @@ public final class MultiNodeScenario {
   private void execute(MachineNetwork network, MultiNodeHarness harness)
       throws IOException, InterruptedException {
     NodeFaults faults = new NodeFaults(run, network, harness.nodes());
+    Schedules schedules = Schedules.create(run, faults, harness.node(1));
     long startedNanos = System.nanoTime();
     while (System.nanoTime() - startedNanos < timeLimit.toNanos()) {
-      runRound(faults, harness);
+      runRound(faults, schedules, harness);
     }
+    schedules.verify(harness.node(1));
     harness.verify();
     faults.report();
     report();
@@ -85,15 +88,15 @@ public final class MultiNodeScenario {
   }
 
   /** Injects one fault, reverts it, and waits until all nodes are ready again. */
-  private void runRound(NodeFaults faults, MultiNodeHarness harness)
+  private void runRound(NodeFaults faults, Schedules schedules, MultiNodeHarness harness)
       throws IOException, InterruptedException {
     harness.probes().clearAcks();
     if (nodeCount > 3) {
       faults.drainAnother(harness.node(harness.awaitControllerId()));
     }
-    LockSupport.parkNanos(run.randomDuration(200, 1_500).toNanos());
     int controller = harness.awaitControllerId();
     int victim = run.random().nextInt(2) == 0 ? controller : 1 + run.random().nextInt(nodeCount);
+    schedules.approachNextTime(harness.node(controller));
     boolean wasLost = faults.injectRandom(harness.node(victim));
     if (wasLost && victim == controller) {
       recordFailover(harness.probes(), faults.faultNanos(), controller);

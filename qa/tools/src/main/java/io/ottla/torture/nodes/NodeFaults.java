@@ -6,6 +6,7 @@ import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,6 +34,8 @@ public final class NodeFaults {
   private final MachineNetwork network;
   private final List<NodeUnderTest> nodes;
   private final Map<String, Integer> faultCounts = new TreeMap<>();
+  private Duration commonClockShift = Duration.ZERO;
+  private Map<Integer, Duration> clockErrors = Map.of();
   private long droppedPackets;
   private long faultNanos;
   private boolean isProgressRequired;
@@ -155,12 +158,27 @@ public final class NodeFaults {
   private boolean shiftClock(NodeUnderTest victim) throws IOException {
     boolean isForward = run.random().nextBoolean();
     recordFault(isForward ? "clock one year ahead" : "clock one year behind");
-    for (NodeUnderTest node : nodes) {
-      node.shiftClock(Duration.ZERO);
-    }
-    victim.shiftClock(isForward ? YEAR : YEAR.negated());
+    clockErrors = Map.of(victim.id(), isForward ? YEAR : YEAR.negated());
+    setClocks();
     sleep(run.randomDuration(500, 3_000));
     return false;
+  }
+
+  /** Steps the clocks of all nodes by the same amount, which may be negative. */
+  void stepAllClocks(Duration step) throws IOException {
+    commonClockShift = commonClockShift.plus(step);
+    setClocks();
+  }
+
+  /** Returns the time that all clocks show, except for at most one. */
+  Instant majorityClock() {
+    return Instant.now().plus(commonClockShift);
+  }
+
+  private void setClocks() throws IOException {
+    for (NodeUnderTest node : nodes) {
+      node.shiftClock(commonClockShift.plus(clockErrors.getOrDefault(node.id(), Duration.ZERO)));
+    }
   }
 
   private boolean kill(NodeUnderTest victim) throws IOException, InterruptedException {
