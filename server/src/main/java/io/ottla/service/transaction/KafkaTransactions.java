@@ -95,8 +95,8 @@ public record KafkaTransactions(Permissions permissions, TransactionCoordinators
 
   /**
    * Returns the transaction number under which a producer may write to a data group, first adding
-   * the group as a participant if necessary. A stale number is safe, because the group fences such
-   * writes.
+   * the group as a participant if necessary. A stale number is safe, because the group rejects such
+   * writes with a retriable error.
    *
    * @param mayBegin whether a write implicitly begins a transaction (KIP-890)
    */

@@ -83,10 +83,14 @@ import java.util.function.Supplier;
  * applied them. They are therefore bounded by the coordinators' outboxes, and are never rejected.
  */
 public final class DataGroupTransactions implements StateComponent {
-  private static final CommandResult CANNOT_BEGIN_YET =
+  /**
+   * Retriable even if the transaction has ended, because a former leader can attach a stale number
+   * to a batch. The retry gets the current number, or the coordinator's error.
+   */
+  private static final CommandResult TRANSACTION_NOT_OPEN =
       new CommandResult.NotAppended(
           CommandResult.Reason.OVERLOADED,
-          "the producer's previous transaction is still completing, or this one awaits its"
+          "the producer's transaction has ended, or awaits the end of the previous one or its"
               + " coordinator's confirmation");
 
   private final int group;
@@ -438,9 +442,8 @@ public final class DataGroupTransactions implements StateComponent {
   Optional<CommandResult> addToTransaction(
       PartitionReplica replica, RecordBatch batch, Owner owner, long transactionNumber) {
     isUsed = true;
-    TransactionResult result = openTransactions.checkWrite(batch.producerId(), transactionNumber);
-    if (result != DONE) {
-      return Optional.of(result == BUSY ? CANNOT_BEGIN_YET : CommandResult.PRODUCER_FENCED);
+    if (openTransactions.checkWrite(batch.producerId(), transactionNumber) != DONE) {
+      return Optional.of(TRANSACTION_NOT_OPEN);
     }
     if (!replica.log().transactions().isOpen(batch.producerId())) {
       var producer = new ProducerKey(batch.producerId(), batch.producerEpoch());

@@ -383,6 +383,22 @@ class TransactionLimitsTest {
     assertThat(slow.write(0, 2, true)).isInstanceOf(NotAppended.class);
   }
 
+  /** A node that was paused attaches the number of the transaction that it last knew to be open. */
+  @Test
+  void writeWithTheNumberOfAnEndedTransactionCanBeRetried() throws IOException {
+    Producer producer = new Producer(OTHER, "p").writeAndCommit();
+    TransactionalId ended = producer.id;
+    producer.begin(1);
+    TransactionalId open = producer.id;
+
+    producer.id = ended;
+    CommandResult stale = producer.write(0, 1, false);
+    producer.id = open;
+
+    assertThat(((NotAppended) stale).reason()).isEqualTo(CommandResult.Reason.OVERLOADED);
+    assertThat(producer.write(0, 1, false)).isInstanceOf(Appended.class);
+  }
+
   @Test
   void idleProducerResumesFromItsOldestBatchAfterItsSequencesAreEvicted() throws IOException {
     limit(StateKind.KAFKA_PRODUCER_STATE, 10_000);
