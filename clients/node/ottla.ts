@@ -8,7 +8,7 @@ import type { ConsumeOptions } from './member.js';
 import { Producer, type ProducerOptions } from './producer.js';
 import { type Page, type PageOptions, read, stream, type StreamOptions } from './reader.js';
 import type * as types from './resource-types.js';
-import { Resources, Topics, Webhooks } from './resources.js';
+import { Resources, Schedules, Topics, Webhooks } from './resources.js';
 import { TRANSACTIONS, withSequence } from './sequence.js';
 import { commitTransaction, type TransactionEvent, type TransactionReceipt } from './transaction.js';
 import { type CallOptions, type Options, signalOf, Transport } from './transport.js';
@@ -24,7 +24,9 @@ export type { ConsumeOptions } from './member.js';
 export { Producer, type ProducerOptions } from './producer.js';
 export type { Page, PageOptions, ReadOptions, StreamOptions } from './reader.js';
 export type * from './resource-types.js';
-export type { AttemptConditions, ResentEvents, Resources, TimeRange, Topics, WebhookConditions, Webhooks } from './resources.js';
+export type {
+  AttemptConditions, ResentEvents, Resources, Schedules, TimeRange, Topics, WebhookConditions, Webhooks,
+} from './resources.js';
 export type { TokenSupplier } from './tokens.js';
 export { type TraceContext, traceContextOf, withTraceContext } from './trace.js';
 export type { TransactionEvent, TransactionReceipt } from './transaction.js';
@@ -43,6 +45,8 @@ export class Ottla {
   readonly webhooks: Webhooks;
   /** @experimental */
   readonly incomingWebhooks: Resources<types.IncomingWebhook, types.NewIncomingWebhook, types.IncomingWebhookChanges, { topic?: string }>;
+  /** @experimental */
+  readonly schedules: Schedules;
   readonly #transport: Transport;
 
   /**
@@ -57,6 +61,7 @@ export class Ottla {
     this.jobs = new Jobs(this.#transport);
     this.webhooks = new Webhooks(this.#transport, 'webhook');
     this.incomingWebhooks = new Resources(this.#transport, 'incoming-webhook');
+    this.schedules = new Schedules(this.#transport, 'schedule');
   }
 
   /**

@@ -281,11 +281,49 @@ export interface IncomingWebhook extends Required<IncomingWebhookSettings> {
   recent_rejections: { at: string; status: number; code: string; detail: string }[];
 }
 
+/** See docs/schedules.md. @experimental */
+export interface NewSchedule {
+  topic: string;
+  /** Five fields: minute, hour, day of the month, month and day of the week. */
+  cron: string;
+  /** An IANA name, such as `Europe/Berlin`. Default: `UTC`. */
+  time_zone?: string;
+  key?: string | null;
+  /** The JSON value of each event. */
+  value: unknown;
+  /** No name may start with `ottla-`. A change replaces all headers. */
+  headers?: Record<string, string> | null;
+}
+
+/** @experimental */
+export type ScheduleChanges = Partial<NewSchedule> & { paused?: boolean };
+
+/** An event that a schedule has published. @experimental */
+export interface ScheduledEvent extends Position {
+  /** The time that it stands for, or the time of a manual run. */
+  scheduled_at: string;
+  /** The number of earlier times that it also stands for. */
+  missed: number;
+}
+
+/** Its `key`, `value` and `headers` are null unless the caller owns it or may consume the topic. @experimental */
+export interface Schedule extends Required<NewSchedule> {
+  name: string;
+  cluster: string;
+  paused: boolean;
+  owner: string;
+  /** The next three times. Empty while it is paused. */
+  next_times: string[];
+  last_event: ScheduledEvent | null;
+  /** Why it cannot publish. */
+  error: string | null;
+}
+
 /** The result of applying a manifest. @experimental */
 export interface ManifestChanges {
   changes: {
     action: OpenEnum<'create' | 'update'>;
-    kind: OpenEnum<'topic' | 'queue' | 'webhook' | 'incoming_webhook' | 'schema'>;
+    kind: OpenEnum<'topic' | 'queue' | 'webhook' | 'incoming_webhook' | 'schedule' | 'schema'>;
     name: string;
     fields: { name: string; before: string | null; after: string | null; data_loss: boolean }[];
   }[];

@@ -2,10 +2,13 @@ import { Deadline } from './deadline.js';
 import { NO_CONTENT, type Request } from './endpoint.js';
 import { copyError, OttlaError } from './errors.js';
 import { type Key, keyField } from './events.js';
-import type { DeliveryAttempt, Erasure, NewWebhook, Position, Topic, TopicSettings, Webhook, WebhookChanges } from './resource-types.js';
+import type {
+  DeliveryAttempt, Erasure, NewSchedule, NewWebhook, Position, Schedule, ScheduleChanges, ScheduledEvent, Topic, TopicSettings, Webhook,
+  WebhookChanges,
+} from './resource-types.js';
 import { backoffMs, type CallOptions, type Send, sleep, type Transport } from './transport.js';
 
-type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook';
+type Kind = 'topic' | 'queue' | 'webhook' | 'incoming-webhook' | 'schedule';
 
 /**
  * Manages the resources of one kind. Unless a method says otherwise, it retries for `timeoutMs`, which starts again with each page.
@@ -28,12 +31,15 @@ export class Resources<Description, Settings extends object, Changes extends obj
 
   /**
    * Creates a resource. With `ifNotExists`, an existing one is returned unchanged, even if its settings differ. Only then is the request
-   * retried, because a retry cannot tell who created the resource.
+   * retried, because a retry cannot tell who created the resource. A schedule's is always retried, since creating the same one again
+   * changes nothing.
    */
   async create(name: string, settings: Settings, options: CallOptions & { ifNotExists?: boolean } = {}): Promise<Description> {
     const request = { method: 'POST', path: this.transport.path([this.#kind]), body: { ...settings, name }, expects: 'name' };
     const call = this.transport.call(options);
-    if (!options.ifNotExists) return this.transport.sendOnce(request, call);
+    if (!options.ifNotExists) {
+      return this.#kind === 'schedule' ? this.transport.send(request, call) : this.transport.sendOnce(request, call);
+    }
     try {
       return await this.transport.send(request, call);
     } catch (error) {
@@ -61,7 +67,7 @@ export class Resources<Description, Settings extends object, Changes extends obj
 
   /**
    * Deletes a resource, without retries. Fails with `data_loss_not_allowed` if that would remove unfinished jobs or dead letters, unless
-   * `force` is set. Incoming webhooks have no jobs, and reject `force`.
+   * `force` is set. Incoming webhooks and schedules have no jobs, and reject `force`.
    */
   async delete(name: string, options: CallOptions & { force?: boolean } = {}): Promise<void> {
     const path = this.transport.path([this.#kind, name], { force: options.force || undefined });
@@ -178,6 +184,15 @@ export class Webhooks extends Resources<Webhook, NewWebhook, WebhookChanges, Web
       const isFull = error instanceof OttlaError && error.code === 'too_many_queues';
       throw isFull && cursor ? copyError(error, { retriable: true }) : error;
     }
+  }
+}
+
+/** Manages schedules. To pause or resume one, `alter` its `paused`. See docs/schedules.md. @experimental */
+export class Schedules extends Resources<Schedule, NewSchedule, ScheduleChanges, { topic?: string }> {
+  /** Publishes the schedule's event once more, even if it is paused. It is not retried, because a failed call may have published it. */
+  async runNow(name: string, options?: CallOptions): Promise<ScheduledEvent> {
+    const request = { method: 'POST', path: this.transport.path(['schedule', name, 'run']), expects: 'offset' };
+    return this.transport.sendOnce(request, this.transport.call(options));
   }
 }
 

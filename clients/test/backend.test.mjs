@@ -90,6 +90,27 @@ test('the Node client in a backend', async (suite) => {
     assert.equal(taken, raw.value_base64);
   });
 
+  await it('retries the creation of a schedule, but not a manual run', async ({ ottla, name, proxy }) => {
+    const { schedules } = ottla;
+    const definition = { topic: name, cron: '30 2 29 2 *', time_zone: 'Europe/Berlin', key: 'k', value: { n: 1 } };
+    const dropped = proxy.dropResponse(/^POST \/schedule/);
+    assert.equal((await schedules.create(name, definition)).next_times.length, 3);
+    await dropped;
+    await assert.rejects(schedules.create(name, { ...definition, value: 2 }), { code: 'schedule_exists' });
+    assert.deepEqual((await schedules.alter(name, { paused: true })).next_times, []);
+
+    proxy.dropResponse(/\/run/);
+    await assert.rejects(schedules.runNow(name), { mayBeAppended: true });
+    const event = await schedules.runNow(name);
+
+    assert.deepEqual((await server.events(name)).map(({ value }) => value), [{ n: 1 }, { n: 1 }]);
+    assert.deepEqual((await schedules.describe(name)).last_event, event);
+    assert.equal((await schedules.alter(name, { paused: false })).next_times.length, 3);
+    assert.deepEqual((await collect(schedules.list({ topic: name }))).map((schedule) => schedule.name), [name]);
+    await schedules.delete(name);
+    await assert.rejects(schedules.describe(name), { code: 'schedule_not_found' });
+  });
+
   await it('manages each kind of resource', async ({ ottla, name, proxy }) => {
     const kinds = [
       [ottla.topics, {}, 'retention_ms', 86_400_000],

@@ -149,6 +149,23 @@ class BackendTest(unittest.IsolatedAsyncioTestCase):
         for dry_run, unchanged in (True, 0), (False, 0), (False, 1):
             self.assertEqual((await self.ottla.apply("topics: [{name: declared}]", dry_run=dry_run))["unchanged"], unchanged)
 
+    async def test_manages_a_schedule(self):
+        schedules = self.ottla.schedules
+        for _ in range(2):
+            created = await schedules.create(self.name, self.name, cron="30 2 29 2 *", value={"n": 1}, time_zone="Europe/Berlin")
+        self.assertEqual(created.keys(), schedules.create.__annotations__["return"].__annotations__.keys())
+        other = {"cron": "0 0 29 2 *", "value": 2}
+        self.assertEqual((await self.error_of(schedules.create(self.name, self.name, **other))).code, "schedule_exists")
+        self.assertEqual(await schedules.create(self.name, self.name, **other, exist_ok=True), created)
+        self.assertEqual((await schedules.alter(self.name, paused=True))["next_times"], [])
+
+        event = await schedules.run_now(self.name)
+
+        self.assertEqual([stored.value for stored in (await self.ottla.read(self.name, start="earliest")).events], [{"n": 1}])
+        self.assertEqual([schedule["last_event"] async for schedule in schedules.list(topic=self.name)], [event])
+        await schedules.delete(self.name)
+        self.assertEqual((await self.error_of(schedules.describe(self.name))).code, "schedule_not_found")
+
     async def test_lists_and_changes_jobs(self):
         jobs = self.ottla.jobs
         tomorrow = datetime.now(UTC).replace(microsecond=0) + timedelta(days=1)

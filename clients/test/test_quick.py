@@ -668,7 +668,7 @@ class ConsumerTest(StubTest):
 class InterfaceTest(StubTest):
     def test_has_methods_that_can_be_mocked_and_overridden(self):
         ottla = AsyncOttla(self.server.url)
-        for owner in ottla, ottla.topics, ottla.queues, ottla.jobs, ottla.webhooks, ottla.incoming_webhooks:
+        for owner in ottla, ottla.topics, ottla.queues, ottla.jobs, ottla.webhooks, ottla.incoming_webhooks, ottla.schedules:
             self.assertEqual([name for name, value in vars(owner).items() if callable(value)], [])
         mock = create_autospec(AsyncOttla, instance=True)
         asyncio.run(mock.publish("t", 1, key="k"))
@@ -682,7 +682,7 @@ class InterfaceTest(StubTest):
 
         ottla = AsyncOttla(self.server.url)
         self.assertEqual(parameters(ottla), parameters(self.ottla))
-        for name in "topics", "queues", "jobs", "webhooks", "incoming_webhooks":
+        for name in "topics", "queues", "jobs", "webhooks", "incoming_webhooks", "schedules":
             self.assertEqual(parameters(getattr(ottla, name)), parameters(getattr(self.ottla, name)))
 
     def test_blocks_inside_a_running_event_loop_as_in_a_notebook(self):

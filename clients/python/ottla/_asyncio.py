@@ -19,7 +19,7 @@ from ._member import GroupOptions
 from ._process import current_process
 from ._producer import AsyncProducer
 from ._reader import ALL_KEYS, Page, TopicReader
-from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks, apply_manifest
+from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncSchedules, AsyncTopics, AsyncWebhooks, apply_manifest
 from ._runners import work_async
 from ._sender import PendingEvent, publish
 from ._stop_conditions import StopConditions
@@ -54,6 +54,7 @@ class AsyncOttla:
         self.jobs = AsyncJobs(self._transport)
         self.webhooks = AsyncWebhooks(self._transport)
         self.incoming_webhooks = AsyncIncomingWebhooks(self._transport)
+        self.schedules = AsyncSchedules(self._transport)
 
     async def __aenter__(self) -> Self:
         return self

@@ -7,7 +7,7 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 from . import models
 from ._jobs import AsyncJobs
 from ._loop import run_blocking
-from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncTopics, AsyncWebhooks, list_of_keys
+from ._resources import AsyncIncomingWebhooks, AsyncQueues, AsyncSchedules, AsyncTopics, AsyncWebhooks, list_of_keys
 from ._transport import Transport
 
 _P = ParamSpec("_P")
@@ -115,6 +115,23 @@ class IncomingWebhooks:
     list = _blocking_iterator(AsyncIncomingWebhooks.list)
 
     def describe(self, name: str) -> models.IncomingWebhook:
+        """Returns the settings and state of a resource."""
+        return run_blocking(self._asynchronous.describe(name))
+
+
+class Schedules:
+    """Manages schedules. See `AsyncSchedules` for the methods. Stability: experimental."""
+
+    def __init__(self, transport: Transport) -> None:
+        self._asynchronous = AsyncSchedules(transport)
+
+    create = _blocking(AsyncSchedules.create)
+    alter = _blocking(AsyncSchedules.alter)
+    delete = _blocking(AsyncSchedules.delete)
+    run_now = _blocking(AsyncSchedules.run_now)
+    list = _blocking_iterator(AsyncSchedules.list)
+
+    def describe(self, name: str) -> models.Schedule:
         """Returns the settings and state of a resource."""
         return run_blocking(self._asynchronous.describe(name))
 

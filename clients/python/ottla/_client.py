@@ -6,7 +6,7 @@ from collections.abc import Callable, Generator, Iterable, Mapping
 from datetime import datetime
 from typing import Any, Literal, Self, Unpack
 
-from ._blocking import IncomingWebhooks, Jobs, Queues, Topics, Webhooks
+from ._blocking import IncomingWebhooks, Jobs, Queues, Schedules, Topics, Webhooks
 from ._buffer import Limits
 from ._consumer import Consumer, GroupReader, Transformer
 from ._events import Event, Headers, NewEvent, Receipt
@@ -73,6 +73,7 @@ class Ottla:
         self.webhooks = Webhooks(self._transport)
         #: Stability: experimental.
         self.incoming_webhooks = IncomingWebhooks(self._transport)
+        self.schedules = Schedules(self._transport)
 
     def __enter__(self) -> Self:
         return self

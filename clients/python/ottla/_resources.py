@@ -1,4 +1,7 @@
-"""Management of topics, queues and webhooks. The coroutines run on any event loop. `_blocking.py` has the classes for `Ottla`."""
+"""Management of topics, queues, webhooks and schedules.
+
+The coroutines run on any event loop. `_blocking.py` has the classes for `Ottla`.
+"""
 
 import asyncio
 from collections.abc import AsyncIterator, Iterable, Mapping, Sequence
@@ -24,6 +27,7 @@ class AsyncResources(Generic[_D]):
 
     _KIND: ClassVar[str]
     _EXISTS_CODE: ClassVar[str]
+    _IS_CREATE_IDEMPOTENT: ClassVar[bool] = False
 
     def __init__(self, transport: Transport) -> None:
         self._transport = transport
@@ -36,18 +40,18 @@ class AsyncResources(Generic[_D]):
         """Deletes a resource, without retries.
 
         Fails with `data_loss_not_allowed` if that would remove unfinished jobs or dead letters, unless `force` is set. Incoming webhooks
-        have no jobs, and reject `force`.
+        and schedules have no jobs, and reject `force`.
         """
         await self._transport.call_once(Request("DELETE", self._path(name, force="true" if force else None), is_empty))
 
     async def _create(self, name: str, exist_ok: bool, settings: Mapping[str, object]) -> _D:
         request = Request("POST", self._path(), has("name"), dict(settings, name=name))
-        if not exist_ok:
+        if not exist_ok and not self._IS_CREATE_IDEMPOTENT:
             return cast(_D, await self._transport.call_once(request))
         try:
             return cast(_D, await self._transport.call(request))
         except OttlaError as error:
-            if error.code != self._EXISTS_CODE:
+            if not exist_ok or error.code != self._EXISTS_CODE:
                 raise
         return await self.describe(name)
 
@@ -251,6 +255,38 @@ class AsyncIncomingWebhooks(AsyncResources[models.IncomingWebhook]):
     def list(self, *, topic: str | None = None) -> AsyncIterator[models.IncomingWebhook]:
         """Yields the incoming webhooks of a topic, or of all topics."""
         return self._items("incoming_webhooks", topic=topic)
+
+
+class AsyncSchedules(AsyncResources[models.Schedule]):
+    """Manages schedules. See docs/schedules.md. Stability: experimental."""
+
+    _KIND = "schedule"
+    _EXISTS_CODE = "schedule_exists"
+    _IS_CREATE_IDEMPOTENT = True
+
+    async def create(
+        self, name: str, topic: str, *, cron: str, value: object, exist_ok: bool = False, **settings: Unpack[models.ScheduleSettings]
+    ) -> models.Schedule:
+        """Creates a schedule. Creating the same one again changes nothing, so the request is always retried.
+
+        Args:
+            cron: Five fields: minute, hour, day of the month, month and day of the week.
+            value: The JSON value of each event.
+            exist_ok: Whether a schedule with another definition is returned unchanged, instead of failing with `schedule_exists`.
+        """
+        return await self._create(name, exist_ok, dict(settings, topic=topic, cron=cron, value=value))
+
+    async def alter(self, name: str, **changes: Unpack[models.ScheduleChanges]) -> models.Schedule:
+        """Changes the given settings, and keeps the others. `paused` pauses or resumes the schedule."""
+        return await self._alter(name, changes)
+
+    def list(self, *, topic: str | None = None) -> AsyncIterator[models.Schedule]:
+        """Yields the schedules of a topic, or of all topics."""
+        return self._items("schedules", topic=topic)
+
+    async def run_now(self, name: str) -> models.ScheduledEvent:
+        """Publishes the schedule's event once more, even if it is paused. It is not retried: a failed call may have published it."""
+        return cast(models.ScheduledEvent, await self._transport.call_once(Request("POST", self._path(name, "run"), has("offset"))))
 
 
 async def apply_manifest(transport: Transport, yaml: str, dry_run: bool, force: bool) -> models.ManifestChanges:

@@ -373,6 +373,54 @@ class IncomingWebhook(IncomingWebhookSettings):
     recent_rejections: list[Rejection]
 
 
+class ScheduleSettings(TypedDict, total=False):
+    """Stability: experimental."""
+
+    #: An IANA name, such as `Europe/Berlin`. Default: `UTC`.
+    time_zone: str
+    key: str | None
+    #: No name may start with `ottla-`. A change replaces all headers.
+    headers: Mapping[str, str] | None
+
+
+class ScheduleChanges(ScheduleSettings, total=False):
+    """Stability: experimental."""
+
+    topic: str
+    cron: str
+    value: object
+    paused: bool
+
+
+class ScheduledEvent(Position):
+    """An event that a schedule has published. Stability: experimental."""
+
+    #: The time that it stands for, or the time of a manual run.
+    scheduled_at: str
+    #: The number of earlier times that it also stands for.
+    missed: int
+
+
+class Schedule(TypedDict):
+    """Its `key`, `value` and `headers` are None unless the caller owns it or may consume the topic. Stability: experimental."""
+
+    name: str
+    cluster: str
+    topic: str
+    cron: str
+    time_zone: str
+    key: str | None
+    value: object
+    headers: dict[str, str] | None
+    paused: bool
+    owner: str
+    #: The next three times. Empty while it is paused.
+    next_times: list[str]
+    last_event: ScheduledEvent | None
+    #: Why it cannot publish.
+    error: str | None
+
+
 class FieldChange(TypedDict):
     """Stability: experimental."""
 

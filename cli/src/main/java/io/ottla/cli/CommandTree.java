@@ -19,6 +19,7 @@ import io.ottla.cli.produce.ProduceCommand;
 import io.ottla.cli.queue.IncomingWebhookCommands;
 import io.ottla.cli.queue.JobCommands;
 import io.ottla.cli.queue.QueueCommands;
+import io.ottla.cli.queue.ScheduleCommands;
 import io.ottla.cli.queue.WebhookCommands;
 import io.ottla.cli.queue.WorkCommand;
 import io.ottla.cli.schema.SchemaCommands;
@@ -61,6 +62,7 @@ final class CommandTree {
     COMMANDS.put("queue", QueueCommands.class);
     COMMANDS.put("job", JobCommands.class);
     COMMANDS.put("work", WorkCommand.class);
+    COMMANDS.put("schedule", ScheduleCommands.class);
     COMMANDS.put("webhook", WebhookCommands.class);
     COMMANDS.put("incoming-webhook", IncomingWebhookCommands.class);
     COMMANDS.put("schema", SchemaCommands.class);

@@ -20,7 +20,7 @@ final class CommandsByTask implements IHelpSectionRenderer {
               List.of("cluster", "topic", "produce", "consume", "group", "offset", "dump")),
           new Task(
               "Run jobs and webhooks",
-              List.of("queue", "work", "job", "webhook", "incoming-webhook")),
+              List.of("queue", "work", "job", "schedule", "webhook", "incoming-webhook")),
           new Task("Define schemas and resources", List.of("schema", "apply", "export")),
           new Task(
               "Run in production",

@@ -63,6 +63,22 @@ class JobsAndWebhooksIT {
   }
 
   @Test
+  void scheduleThatIsRunNowGivesAWorkerOneJob() throws IOException {
+    createQueue("reports", "");
+    pipe("schedules: [{name: leap-day, topic: reports, cron: '0 0 29 2 *', value: 1}]", "apply -");
+
+    assertThat(run("schedule alter leap-day --paused --value [2]")).contains("paused");
+    assertThat(run("export")).contains("leap-day");
+    run("schedule run-now leap-day");
+    Path report = directory.resolve("report");
+    run("work reports --stop-when-idle -- dd status=none of=" + report);
+
+    assertThat(report).hasContent("[2]");
+    run("schedule delete leap-day");
+    assertThat(run("schedule list")).doesNotContain("leap-day");
+  }
+
+  @Test
   void reminderIsListedRescheduledAndCancelledByItsId() throws IOException {
     createQueue("reminders", "");
     for (int i = 0; i < 2; i++) {

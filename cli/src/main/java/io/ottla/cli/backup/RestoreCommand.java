@@ -64,7 +64,8 @@ public final class RestoreCommand extends BackupSubcommand {
   @Option(
       names = "--drill",
       description =
-          "Test the restore: the cluster never writes to the bucket, and its webhooks are paused.")
+          "Test the restore: the cluster never writes to the bucket, and its webhooks and"
+              + " schedules are paused.")
   private @Nullable Boolean isDrill;
 
   @Option(
@@ -152,7 +153,8 @@ public final class RestoreCommand extends BackupSubcommand {
     } else if (Boolean.TRUE.equals(isDrill)) {
       console()
           .printMessage(
-              "this is a drill: the cluster is not backed up, and its webhooks are paused");
+              "this is a drill: the cluster is not backed up, and its webhooks and schedules are"
+                  + " paused");
     }
     print(restored.json(), () -> restored.topics().forEach(console()::printLine));
   }
@@ -283,7 +285,7 @@ public final class RestoreCommand extends BackupSubcommand {
       console()
           .printMessage(
               ("warning: %s delayed jobs are due at their original times in queues without their"
-                   + " progress, even if they were cancelled or rescheduled. Repeat those changes")
+                      + " progress, even if they were cancelled or rescheduled. Repeat those changes")
                   .formatted(restored.scheduledEvents()));
     }
   }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "apply",
     description = {
-      "Creates or updates the topics, queues and webhooks of a YAML file.",
+      "Creates or updates the topics, queues, webhooks and schedules of a YAML file.",
       "Resources and fields that the file omits stay as they are. An invalid file changes nothing.",
       "Stability: stable."
     })

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "export",
     description = {
-      "Prints the topics, queues and webhooks as a YAML file for apply.",
+      "Prints the topics, queues, webhooks and schedules as a YAML file for apply.",
       "It contains no events or offsets, and no secrets by default.",
       "Stability: stable."
     })

@@ -1,6 +1,6 @@
 /**
- * The commands for queues and webhooks: {@code queue}, {@code job}, {@code work}, {@code webhook}
- * and {@code incoming-webhook}.
+ * The commands for queues and webhooks: {@code queue}, {@code job}, {@code work}, {@code schedule},
+ * {@code webhook} and {@code incoming-webhook}.
  */
 @NullMarked
 package io.ottla.cli.queue;

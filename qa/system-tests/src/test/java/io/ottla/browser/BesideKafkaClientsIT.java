@@ -67,6 +67,8 @@ class BesideKafkaClientsIT {
       queue describe share
       job list share
       job describe share --topic orders --partition 0 --offset 0
+      schedule list
+      schedule describe leap-day
       webhook list
       webhook describe out
       webhook attempts out

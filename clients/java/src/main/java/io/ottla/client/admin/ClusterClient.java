@@ -41,10 +41,19 @@ record ClusterClient(Transport transport, @Nullable String cluster) {
    * @param field the field of a page that has its items
    */
   <T> List<T> listAll(Supplier<Request> newRequest, String field, Function<Fields, T> parser) {
+    return listAll(newRequest, Fields::of, field, parser);
+  }
+
+  /** Like the other {@code listAll}, with a custom reader of a page. */
+  <T> List<T> listAll(
+      Supplier<Request> newRequest,
+      Function<Response, Fields> reader,
+      String field,
+      Function<Fields, T> parser) {
     List<T> items = new ArrayList<>();
     String cursor = null;
     do {
-      Fields page = send(newRequest.get().query("cursor", cursor)).require(field);
+      Fields page = call(newRequest.get().query("cursor", cursor), reader).require(field);
       items.addAll(page.objects(field, parser));
       cursor = page.optionalText("next_cursor");
     } while (cursor != null);

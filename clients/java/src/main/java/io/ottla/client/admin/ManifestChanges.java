@@ -18,7 +18,7 @@ public record ManifestChanges(List<Change> changes, int unchanged, String json) 
    * The creation or update of a resource.
    *
    * @param action {@code create} or {@code update}
-   * @param kind {@code topic}, {@code queue} or {@code webhook}
+   * @param kind such as {@code topic}, {@code queue}, {@code webhook} or {@code schedule}
    * @param name the name of the resource
    * @param fields the fields that differ
    */

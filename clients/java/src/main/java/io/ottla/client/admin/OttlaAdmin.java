@@ -235,6 +235,15 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
+   * {@return the operations on schedules, which are usable until this client is closed}
+   *
+   * @param cluster the cluster name; null to let the server choose
+   */
+  public Schedules schedules(@Nullable String cluster) {
+    return new Schedules(new ClusterClient(transport, cluster));
+  }
+
+  /**
    * {@return the operations on a schema registry, which are usable until this client is closed}
    *
    * @param cluster the cluster name

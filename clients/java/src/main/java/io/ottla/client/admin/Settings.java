@@ -1,6 +1,8 @@
 package io.ottla.client.admin;
 
 import io.ottla.client.Experimental;
+import io.ottla.client.wire.Json;
+import io.ottla.client.wire.JsonText;
 import io.ottla.client.wire.Request;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -9,9 +11,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings of a topic, queue, webhook or cluster, or the conditions of a listing, keyed by their
- * HTTP API field names. The server validates them; its {@code /docs} page lists their units and
- * bounds. Immutable.
+ * Settings of a topic, queue, webhook, schedule or cluster, or the conditions of a listing, keyed
+ * by their HTTP API field names. The server validates them; its {@code /docs} page lists their
+ * units and bounds. Immutable.
  */
 @Experimental
 public final class Settings {
@@ -36,6 +38,17 @@ public final class Settings {
     Map<String, Object> copy = new LinkedHashMap<>(values);
     copy.compute(name, (key, oldValue) -> value);
     return new Settings(copy);
+  }
+
+  /**
+   * {@return a copy of these settings with a value that is sent verbatim}
+   *
+   * @param name the field name, such as a schedule's {@code value}
+   * @param json one JSON value other than {@code null}
+   * @throws IllegalArgumentException if the text is anything else
+   */
+  public Settings withJson(String name, String json) {
+    return with(name, new Json.Verbatim(JsonText.validate(json)));
   }
 
   /** {@return whether nothing is set} */

@@ -37,6 +37,9 @@ public final class Json {
                   .build())
           .build();
 
+  /** Valid JSON text that is written as it is, so that no number is rounded. Immutable. */
+  public record Verbatim(String text) {}
+
   private Json() {}
 
   /** Fails if Jackson is not on the class path. */
@@ -141,6 +144,8 @@ public final class Json {
       generator.writeNull();
     } else if (value instanceof Optional<?> optional) {
       write(generator, optional.orElse(null));
+    } else if (value instanceof Verbatim verbatim) {
+      generator.writeRawValue(verbatim.text());
     } else if (value instanceof Map<?, ?> members) {
       generator.writeStartObject();
       for (Map.Entry<?, ?> member : members.entrySet()) {

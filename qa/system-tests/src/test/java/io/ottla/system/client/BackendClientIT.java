@@ -124,6 +124,26 @@ class BackendClientIT {
   }
 
   @Test
+  void scheduleKeepsItsValueVerbatim() {
+    var schedules = admin.schedules("c1");
+    String value = "{\"n\": [1.10, 1e999]}";
+    var settings = Settings.NONE.with("key", "k").with("headers", Map.of("value", "v"));
+
+    var created = schedules.create(name, name, "30 2 29 2 *", value, settings);
+    var paused = schedules.alter(name, Settings.NONE.with("paused", true));
+    var event = schedules.runNow(name);
+
+    assertThat(created.nextTimes()).hasSize(3);
+    assertThat(created.headers()).isEqualTo(Map.of("value", "v"));
+    assertThat(paused.nextTimes()).isEmpty();
+    assertThat(stored()).extracting(ConsumerRecord::valueText).containsExactly(value);
+    assertThat(schedules.describe(name).lastEvent()).isEqualTo(event);
+    assertThat(schedules.list(name).getFirst().valueJson()).isEqualTo(value);
+    schedules.delete(name);
+    assertThat(schedules.list(name)).isEmpty();
+  }
+
+  @Test
   void filteredTopicReadContinuesAtItsCursor() {
     publish("{}", "{\"n\":5}", "{\"n\":1}", "{\"n\":6}");
     var request =
