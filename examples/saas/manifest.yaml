@@ -1,4 +1,4 @@
-# All customers share these resources. The key of every event is the customer's random id.
+# All customers share these resources. The key of a customer's events is their random id.
 topics:
   # The latest profile of each customer.
   - name: customers
@@ -15,6 +15,13 @@ topics:
   # Requests to delete an account. They contain only its id.
   - name: deletions
     retention_hours: 720
+  - name: summaries
+
+schedules:
+  - name: daily-summary
+    cron: 0 6 * * *
+    topic: summaries
+    value: '{"to": "finance@example.org"}'
 
 queues:
   - name: bookkeeping
@@ -29,6 +36,9 @@ queues:
   - name: account-erasures
     topics: [deletions]
     time_limit_ms: 3600000
+  - name: summary-mails
+    topics: [summaries]
+    time_limit_ms: 600000
 
 incoming_webhooks:
   - name: stripe

@@ -20,6 +20,8 @@ const APP_GRANTS = [
   'produce:reminders',
   'consume:reminders@reminder-mails',
   'produce:activity',
+  'read:activity',
+  'consume:summaries@summary-mails',
   'produce:deletions',
   'consume:activity@customer-*',
   'webhook:activity@customer-*',

@@ -3,6 +3,8 @@
 import { Rejected } from 'ottla';
 import { activity, Customers } from './customers.mjs';
 
+const DAY_MS = 86_400_000;
+
 /** Runs the workers until the signal aborts. Any number of processes may do this. */
 export function runWorkers(ottla, services, signal) {
   const customers = new Customers(ottla);
@@ -24,8 +26,25 @@ export function runWorkers(ottla, services, signal) {
     await job.acceptWith([activity(customer.id, 'reminder.sent')]);
   }
 
+  /** The period comes from the schedule's event, so a retry reports the same one. After downtime, it includes the missed days. */
+  async function sendSummary(job) {
+    const endMs = Date.parse(job.headers['ottla-scheduled-at']);
+    const startMs = endMs - DAY_MS * (1 + Number(job.headers['ottla-missed']));
+    const options = { from: new Date(startMs).toISOString(), filter: 'value.type == "payment.booked"' };
+    let cents = 0;
+    let page;
+    do {
+      page = await ottla.read('activity', { ...options, cursor: page?.cursor });
+      for (const { timestamp, value } of page.events) {
+        if (timestamp >= startMs && timestamp < endMs) cents += value.cents;
+      }
+    } while (page.events.length > 0 || page.scan_limit_reached);
+    await services.sendMail(job.uid, job.value.to, `${cents} cents were booked.`);
+  }
+
   return Promise.all([
     ottla.work('bookkeeping', bookPayment, { concurrency: 8, signal }),
     ottla.work('reminder-mails', sendReminder, { signal }),
+    ottla.work('summary-mails', sendSummary, { signal }),
   ]);
 }

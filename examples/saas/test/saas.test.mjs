@@ -95,6 +95,17 @@ test('the backend', async (suite) => {
     assert.deepEqual(ada.bookings(), [1, 4]);
   });
 
+  await it("the daily summary is due at 6:00, and mails the last day's revenue", async () => {
+    assert.match((await admin.schedules.describe('daily-summary')).next_times[0], /T06:00:00/);
+    const booked = () => admin.read('activity', { filter: 'value.type == "payment.booked"' });
+    await until(async () => (await booked()).events.length === 2); // the 5 cents of the previous test
+    await admin.publish('activity', { key: 'c0', timestamp: Date.now() - DAY_MS - 1, value: { type: 'payment.booked', cents: 100 } });
+
+    await admin.schedules.runNow('daily-summary');
+
+    await until(() => [...services.mails.values()].some(({ to, text }) => to === 'finance@example.org' && text === '5 cents were booked.'));
+  });
+
   await it('failing jobs and a hanging endpoint hold up only their customers, and order survives retries', async () => {
     const amounts = [1, 2, 3];
     const mallory = await signUp('Mallory');
