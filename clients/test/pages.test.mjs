@@ -185,6 +185,92 @@ test('the pages', async (suite) => {
     assert.deepEqual(worker.output.match(/\d+/g).sort(), ['1', '2', '3']);
   });
 
+  await it('the nightly job is due at 2:30 in Berlin, and its worker gets the time', async (t) => {
+    await run(t, ['sh', '-e', extract('nightly.sh', server)], env);
+    const berlin = new Intl.DateTimeFormat('en-GB', { timeZone: 'Europe/Berlin', timeStyle: 'short' });
+    assert.ok((await server.request('/schedule/nightly')).next_times.some((time) => berlin.format(new Date(time)) === '02:30'));
+
+    const worker = start(t, ['node', extract('nightly.mjs', server)]);
+    await run(t, ['ottla', 'schedule', 'run-now', 'nightly'], env);
+    await until(() => worker.output);
+    const [event] = await server.events('reports');
+    assert.ok(worker.output.startsWith(`Reporting sales up to ${event.headers['ottla-scheduled-at']}\n`), worker.output);
+  });
+
+  await it('a run waits for the previous one although a worker is idle, and follows even a failed one', async (t) => {
+    await run(t, ['sh', '-e', extract('sync.sh', server)], env);
+    await run(t, ['ottla', 'schedule', 'alter', 'sync', '--paused'], env);
+    const before = (await server.events('syncs')).length;
+    writeFileSync('sync', '#!/bin/sh\necho start >>runs\nuntil [ -e go ]; do sleep 0.1; done\necho end >>runs\nexit 1', { mode: 0o755 });
+    for (const _ of [1, 2]) await server.request('/schedule/sync/run', {});
+    const work = ['ottla', 'work', 'sync-jobs', '--stop-when-idle', '--', './sync'];
+
+    const first = start(t, work, env);
+    await until(() => readFileSync('runs', 'utf8'));
+    await run(t, work, env);
+    assert.equal(readFileSync('runs', 'utf8'), 'start\n');
+
+    writeFileSync('go', '');
+    assert.equal(await first.exitCode, 0);
+    assert.equal(readFileSync('runs', 'utf8'), 'start\nend\n'.repeat(before + 2));
+  });
+
+  await it('an urgent mail is sent while bulk mails hang', async (t) => {
+    await run(t, ['sh', '-e', extract('mails.sh', server)], env);
+    writeFileSync('mailer.mjs', "export const sendMail = ({ value }) => (console.log(value), value === 'news' && new Promise(() => {}));");
+    await server.request('/events', { topic: 'bulk', events: Array(100).fill({ value: 'news' }) });
+    const worker = start(t, ['node', extract('mails.mjs', server)]);
+    await until(() => worker.output === 'news\nnews\n');
+
+    await server.request('/events', { topic: 'urgent', value: 'reset' });
+    await until(async () => (await accepted('urgent-mails')) === 1 && worker.output === 'news\nnews\nreset\n');
+  });
+
+  await it('two workers together keep the limit on calls, and a 429 uses no attempt', async (t) => {
+    await run(t, ['sh', '-e', extract('calls.sh', server)], env);
+    await run(t, ['ottla', 'queue', 'alter', 'crm-calls', '--max-deliveries', '1'], env);
+    await server.request('/events', { topic: 'calls', events: [1, 2, 1, 2].map((lane) => ({ key: `lane-${lane}`, value: {} })) });
+    const times = [];
+    const CRM_URL = await serve(t, (_request, response) => {
+      response.writeHead(times.push(performance.now()) === 1 ? 429 : 200, { 'Retry-After': '1' }).end();
+    });
+
+    extract('calls.mjs', server);
+    for (const _ of [1, 2]) start(t, ['node', 'calls.mjs'], { CRM_URL });
+    await until(async () => (await accepted('crm-calls')) === 7);
+
+    assert.equal(times.length, 8);
+    // Of any three calls, two have the same key. A slow machine only widens the gap.
+    for (let i = 2; i < times.length; i++) assert.ok(times[i] - times[i - 2] > 450, String(times));
+  });
+
+  await it('a page learns the state of its job, and then the result or that it was cancelled', async (t) => {
+    await run(t, ['sh', '-e', extract('quotes.sh', server)], env);
+    const { requestQuote, runWorker, getQuote } = await import(`./${extract('quotes.mjs', server)}`);
+    await requestQuote('q-1', 3);
+    await requestQuote('q-2', 4);
+    assert.deepEqual(await getQuote('q-1'), { status: 'ready', result: undefined });
+
+    await server.request('/queue/quote-jobs/cancel', { id: 'q-2' });
+    await runWorker({ stopWhenIdle: true });
+
+    await until(async () => (await getQuote('q-1')).result);
+    assert.deepEqual(await getQuote('q-1'), { status: 'succeeded', result: { cents: 750 } });
+    assert.deepEqual(await getQuote('q-2'), { status: 'cancelled', result: undefined });
+  });
+
+  await it('a worker is started only for due jobs, and ends after them', async (t) => {
+    await fetch(`${server.url}/queue/billing?force=true`, { method: 'DELETE' });
+    await run(t, ['sh', extract('queue.sh', server)], env);
+    writeFileSync('charge.sh', 'jq .cents');
+    const script = ['sh', extract('on-demand.sh', server)];
+    await run(t, script, { OTTLA_URL: 'an address with which a worker would fail' });
+
+    await place(1, 2);
+    await until(async () => (await run(t, script, env)) === '1\n2\n');
+    assert.equal(await accepted('billing'), 2);
+  });
+
   await it('a relay that is killed between publish and delete stores each row once', async (t) => {
     sql(`\\i ${extract('outbox.sql', server)}
       BEGIN; INSERT INTO outbox (topic, key, value) VALUES ('purchases', 'ada', '{"cents": -1}'); ROLLBACK;
