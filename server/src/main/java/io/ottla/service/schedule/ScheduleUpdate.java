@@ -18,14 +18,15 @@ import java.util.function.UnaryOperator;
  * The settings that a request or a manifest gives a schedule. An empty component keeps its present
  * or default value. Immutable.
  *
- * @param key maps the present key to the new one, and {@code value} likewise
+ * @param key maps the present key to the new one
+ * @param value JSON text, which is {@code null} for a tombstone
  */
 public record ScheduleUpdate(
     Optional<String> cron,
     Optional<String> timeZone,
     Optional<String> topic,
     UnaryOperator<Optional<String>> key,
-    UnaryOperator<Optional<String>> value,
+    Optional<String> value,
     Optional<Map<String, String>> headers,
     Optional<Boolean> paused,
     Optional<Owner> owner) {
@@ -37,20 +38,26 @@ public record ScheduleUpdate(
     if (!Names.isTopicName(name)) {
       throw invalid("name", "\"name\" must match " + Names.TOPIC_REGEX);
     }
-    if (cron.isEmpty() || topic.isEmpty()) {
-      String field = cron.isEmpty() ? "cron" : "topic";
-      throw invalid(field, "\"%s\" is required to create schedule %s".formatted(field, name));
-    }
+    String expression = required("cron", cron, name);
     return new Schedule(
         UUID.randomUUID(),
         name,
         owner.orElse(creator),
-        topic.get(),
+        required("topic", topic, name),
         key.apply(Optional.empty()),
-        value.apply(Optional.empty()),
+        unlessTombstone(required("value", value, name)),
         headers.orElse(Map.of()),
         paused.orElse(false),
-        List.of(newPeriod(cron.get(), timeZone.orElse("UTC"), nowMs)));
+        List.of(newPeriod(expression, timeZone.orElse("UTC"), nowMs)));
+  }
+
+  private static String required(String field, Optional<String> setting, String name) {
+    return setting.orElseThrow(
+        () -> invalid(field, "\"%s\" is required to create schedule %s".formatted(field, name)));
+  }
+
+  private static Optional<String> unlessTombstone(String json) {
+    return json.equals("null") ? Optional.empty() : Optional.of(json);
   }
 
   /**
@@ -65,7 +72,7 @@ public record ScheduleUpdate(
         owner.orElse(before.owner()),
         topic.orElse(before.topic()),
         key.apply(before.key()),
-        value.apply(before.value()),
+        value.map(ScheduleUpdate::unlessTombstone).orElse(before.value()),
         headers.orElse(before.headers()),
         paused.orElse(before.paused()),
         periodsAfter(before, watermarkMs, nowMs));

@@ -319,6 +319,8 @@ class SchedulesTest {
 
     apply(manifest.replace("{\"a\": 1}", "{}")).problem(422, "schema_violation");
     apply(manifest.replace("'{\"a\": 1}'", "{a: 1}")).invalid("value");
+    // It would publish tombstones.
+    apply(manifest.replace("value: '{\"a\": 1}', ", "")).invalid("value");
     api.get("/topic/jobs").problem(404, "topic_not_found");
     assertThat(apply(manifest).ok(200).findValuesAsString("kind")).contains("schedule");
     send("PATCH /schedule/s {'paused':true}").ok(200);

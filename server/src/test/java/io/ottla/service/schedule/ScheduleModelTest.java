@@ -149,7 +149,7 @@ class ScheduleModelTest {
         Optional.of(zone.getId()),
         Optional.of("t"),
         UnaryOperator.identity(),
-        UnaryOperator.identity(),
+        Optional.of("1"),
         Optional.empty(),
         Optional.of(paused),
         Optional.empty());

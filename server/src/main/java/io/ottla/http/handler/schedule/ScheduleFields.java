@@ -28,14 +28,14 @@ public final class ScheduleFields {
   public static ScheduleUpdate parse(Fields fields, Optional<Owner> owner) {
     Optional<String> key = fields.text("key");
     key.ifPresent(text -> Utf8.encode(text, "key"));
-    Optional<String> value = fields.json("value");
+    String value = fields.json("value").orElse("null");
     Predicate<String> isGiven = name -> fields.has(name) || fields.isNull(name);
     return new ScheduleUpdate(
         fields.text("cron"),
         fields.text("time_zone"),
         fields.text("topic"),
         present -> isGiven.test("key") ? key : present,
-        present -> isGiven.test("value") ? value : present,
+        isGiven.test("value") ? Optional.of(value) : Optional.empty(),
         isGiven.test("headers") ? Optional.of(parseHeaders(fields)) : Optional.empty(),
         fields.bool("paused"),
         owner);

@@ -97,9 +97,6 @@ public final class ScheduleRoutes {
   private Reply create(Request request) {
     Fields fields = request.fields(ScheduleFields.DEFINITION.and(Set.of("name", "cluster")));
     String name = fields.requiredText("name");
-    if (!fields.has("value") && !fields.isNull("value")) {
-      throw fields.missing("value");
-    }
     ScheduleUpdate update = ScheduleFields.parse(fields, Optional.empty());
     Schedules.Creation creation = schedules(request).create(fields.text("cluster"), name, update);
     return reply(request, creation.isNew() ? 201 : 200, creation.ref());
