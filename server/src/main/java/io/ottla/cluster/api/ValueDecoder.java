@@ -120,7 +120,7 @@ public final class ValueDecoder {
       LongPredicate mayConvert,
       Function<StoredRecord, Optional<T>> reader)
       throws LeaderCallException {
-    PendingRecord pending = prepare(record, /* needsKey= */ true, /* needsValue= */ true);
+    PendingRecord pending = prepareForReader(record);
     long parsingBytes =
         isForFilter ? parsingBytes(record.readableKey()) + parsingBytes(record.readableValue()) : 0;
     StoredRecord small =
@@ -135,8 +135,9 @@ public final class ValueDecoder {
   }
 
   /**
-   * Like {@link #decode}, but only for the parts that a filter needs. The reservation also covers
-   * the trees that are parsed from them, whether or not they have a schema.
+   * Like {@link #decode}, but only for the parts that a filter needs, and also if the registry has
+   * never been used. The reservation also covers the trees that are parsed from them, whether or
+   * not they have a schema.
    */
   public <T> T decodeForFilter(
       StoredRecord record, boolean needsKey, boolean needsValue, Function<StoredRecord, T> reader)
@@ -178,7 +179,7 @@ public final class ValueDecoder {
     List<PendingRecord> pending = new ArrayList<>(records.size());
     long workingBytes = 0;
     for (StoredRecord record : records) {
-      pending.add(prepare(record, /* needsKey= */ true, /* needsValue= */ true));
+      pending.add(prepareForReader(record));
       if (!pending.getLast().mayBeSmall()) {
         workingBytes = Math.max(workingBytes, pending.getLast().memoryBytes());
       }
@@ -241,6 +242,12 @@ public final class ValueDecoder {
     }
   }
 
+  /** Omits the errors while the registry has never been used, as the bytes may have no schema. */
+  private PendingRecord prepareForReader(StoredRecord record) throws LeaderCallException {
+    PendingRecord pending = prepare(record, /* needsKey= */ true, /* needsValue= */ true);
+    return revision() == 0 ? new PendingRecord(record, null, null) : pending;
+  }
+
   /** Finds the schemas of a record, which may need a read barrier. */
   private PendingRecord prepare(StoredRecord record, boolean needsKey, boolean needsValue)
       throws LeaderCallException {
@@ -255,9 +262,6 @@ public final class ValueDecoder {
       isRegistryCurrent = true;
     }
     SchemaRegistry registry = provider.schemas();
-    if (registry.revision() == 0) {
-      return new PendingRecord(record, null, null);
-    }
     Part key = find("key", record.key(), registry, keyId);
     Part value = find("value", record.value(), registry, valueId);
     return new PendingRecord(

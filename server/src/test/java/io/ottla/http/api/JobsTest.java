@@ -257,6 +257,19 @@ class JobsTest {
     assertThat(outcomesOf("id=skipped")).containsExactly("succeeded");
   }
 
+  /** If it were skipped, it would look like a success once its schema is registered. */
+  @Test
+  void anEventWithAnUnknownSchemaIsADeadLetterAlsoIfTheRegistryWasNeverUsed() {
+    create(",'filter':'key == \\'a\\' || value.cents > 5'");
+    // Schema id 1, and {"cents":9}.
+    String framed = "{'id':'framed','value_base64':'AAAAAAF7ImNlbnRzIjo5fQ==','partition':0}";
+    send("POST", "/events?topic=$", framed).ok(201);
+    publish("a", "");
+    take("a");
+
+    assertThat(job("id=framed").get("state").asString()).isEqualTo("dead");
+  }
+
   @Test
   void aDeletedEventIsNotAJob() {
     create("");
