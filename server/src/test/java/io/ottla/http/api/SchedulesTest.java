@@ -118,6 +118,14 @@ class SchedulesTest {
     assertThat(api.get("/schedule").ok(200).required("schedules")).isEmpty();
   }
 
+  /** Each takes six bytes in JSON, so one owner could make every listing too large to be sent. */
+  @Test
+  void controlCharactersAreRejected() {
+    create("s", HOURLY + ",'key':'\\b'").invalid("key");
+    create("s", HOURLY + ",'headers':{'h':'\\b'}").invalid("headers");
+    create("s", HOURLY + ",'headers':{'\\b':'v'}").invalid("headers");
+  }
+
   @Test
   void oneEventStandsForADowntimeAndNoneIsRepeatedAfterARestartOrAStepBack() throws IOException {
     create("s", HOURLY).ok(201);

@@ -27,7 +27,7 @@ public final class ScheduleFields {
   /** Parses the fields. A null key, value or {@code headers} removes the present one. */
   public static ScheduleUpdate parse(Fields fields, Optional<Owner> owner) {
     Optional<String> key = fields.text("key");
-    key.ifPresent(text -> Utf8.encode(text, "key"));
+    key.ifPresent(text -> checkText(fields, "key", text));
     String value = fields.json("value").orElse("null");
     Predicate<String> isGiven = name -> fields.has(name) || fields.isNull(name);
     return new ScheduleUpdate(
@@ -51,12 +51,20 @@ public final class ScheduleFields {
       }
       String value =
           header.getValue().orElseThrow(() -> fields.invalid("headers", "must not contain null"));
-      Utf8.encode(name + " " + value, "headers");
+      checkText(fields, "headers", name + " " + value);
       headers.put(name, value);
     }
     if (headers.size() > MAX_HEADERS) {
       throw fields.invalid("headers", "must have at most " + MAX_HEADERS + " entries");
     }
     return headers;
+  }
+
+  /** In JSON, a control character takes three times the memory that a schedule is charged. */
+  private static void checkText(Fields fields, String field, String text) {
+    Utf8.encode(text, field);
+    if (text.chars().anyMatch(Character::isISOControl)) {
+      throw fields.invalid(field, "must not contain control characters");
+    }
   }
 }
