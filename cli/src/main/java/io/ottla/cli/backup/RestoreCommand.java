@@ -285,7 +285,7 @@ public final class RestoreCommand extends BackupSubcommand {
       console()
           .printMessage(
               ("warning: %s delayed jobs are due at their original times in queues without their"
-                      + " progress, even if they were cancelled or rescheduled. Repeat those changes")
+                   + " progress, even if they were cancelled or rescheduled. Repeat those changes")
                   .formatted(restored.scheduledEvents()));
     }
   }

@@ -523,7 +523,8 @@ public final class Jobs {
   private static ServiceException notFound() {
     return new ServiceException(
         ErrorCode.JOB_NOT_FOUND,
-        "the queue has no such job: it never had the event, the event was deleted, or the job has finished and cannot be changed");
+        "the queue has no such job: it never had the event, the event was deleted, or the job has"
+            + " finished and cannot be changed");
   }
 
   /** Runs a read that collects jobs, and repeats it if the first job had to wait for memory. */

@@ -216,7 +216,8 @@ public final class Schedules {
       return Optional.of(
           "the clock was set back, and the times up to "
               + Instant.ofEpochMilli(passedMs)
-              + " have already passed once: to publish them, delete the schedule and create it again");
+              + " have already passed once: to publish them, delete the schedule and create it"
+              + " again");
     }
     return Optional.empty();
   }

@@ -29,9 +29,16 @@ final class JobOutcomes {
   /** Enough for several thousand ranges. */
   static final int MAX_BYTES = 32 * 1024;
 
-  private static final List<JobOutcome> BY_ORDINAL = List.of(JobOutcome.values());
+  /** An outcome's index is its code, which checkpoints store. */
+  private static final List<JobOutcome> BY_CODE =
+      List.of(
+          JobOutcome.SUCCEEDED,
+          JobOutcome.CANCELLED,
+          JobOutcome.DISCARDED,
+          JobOutcome.FILTERED,
+          JobOutcome.UNKNOWN);
 
-  /** Each range has the ordinal of its outcome in place of a delivery count. */
+  /** Each range has the code of its outcome in place of a delivery count. */
   private final PackedRangeSet recorded = new PackedRangeSet();
 
   private long startOffset;
@@ -50,7 +57,7 @@ final class JobOutcomes {
   Optional<JobOutcome> at(long offset) {
     List<DeliveryRange> record = recorded.within(offset, offset + 1, 1);
     if (!record.isEmpty()) {
-      return Optional.of(BY_ORDINAL.get(record.getFirst().deliveries()));
+      return Optional.of(BY_CODE.get(record.getFirst().deliveries()));
     }
     return offset < startOffset
         ? Optional.empty()
@@ -62,7 +69,7 @@ final class JobOutcomes {
     remove(jobs);
     recorded.addAll(
         jobs.stream()
-            .map(job -> DeliveryRange.unleased(job.first(), job.end(), outcome.ordinal(), 0))
+            .map(job -> DeliveryRange.unleased(job.first(), job.end(), BY_CODE.indexOf(outcome), 0))
             .sorted(DeliveryRange.BY_OFFSET)
             .toList());
     shrinkTo(MAX_BYTES);

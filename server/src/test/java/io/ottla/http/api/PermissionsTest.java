@@ -543,7 +543,8 @@ class PermissionsTest {
   void scheduleGivesNobodyAPermissionThatTheyLack() throws Exception {
     createToken("rival", Permissions.parse("produce:orders"));
     String create =
-        "POST /schedule {\"name\":\"own\",\"cron\":\"0 0 29 2 *\",\"topic\":\"orders\",\"value\":\"private\"}";
+        "POST /schedule {\"name\":\"own\",\"cron\":\"0 0 29 2"
+            + " *\",\"topic\":\"orders\",\"value\":\"private\"}";
     assertThat(status("s", create)).isEqualTo(403);
     assertThat(status("w", create)).isEqualTo(201);
 

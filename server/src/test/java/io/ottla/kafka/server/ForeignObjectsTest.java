@@ -284,7 +284,8 @@ class ForeignObjectsTest {
             + "'verification':'password','secret':'victim-password-1'}");
     server.ok(
         "victim",
-        "POST /schedule {'name':'victim-schedule','topic':'victim-topic','cron':'0 0 29 2 *','value':1}");
+        "POST /schedule {'name':'victim-schedule','topic':'victim-topic','cron':'0 0 29 2"
+            + " *','value':1}");
     transactionalProducer =
         server.initProducerId("victim", samples("victim-topic", "").initTransactions());
     assertThat(server.kafkaError("victim", 12, samples("victim-topic", "").produce(true, 0)))
