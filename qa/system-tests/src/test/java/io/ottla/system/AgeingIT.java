@@ -23,7 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Stores much more than the smallest {@code memory} holds, and checks that the live heap does not
- * follow, and that the process stays within the setting.
+ * follow, that the code cache does not fill, and that the process stays within the setting.
  *
  * <p>Each round adds one batch to each of 400 partitions. A batch is slightly larger than the index
  * interval, which gives the most index entries. Half of the partitions keep one large segment. The
@@ -46,6 +46,7 @@ class AgeingIT {
 
   @AutoClose private ServerProcess server;
   @AutoClose private Api api;
+  private int memoryMib = SmallestMemory.MIB;
   private long rounds;
 
   @Test
@@ -58,6 +59,14 @@ class AgeingIT {
   @Tag("soak")
   void heapIsFlatUpToTenGigabytes() throws Exception {
     assertHeapIsFlat(1_000 * MEGABYTE, 10_000 * MEGABYTE, 1 << 20);
+  }
+
+  @Test
+  @Tag("soak")
+  void heapIsFlatWithTheStandardProfile() throws Exception {
+    memoryMib = 1024;
+
+    heapIsFlatUpToTenGigabytes();
   }
 
   /** At startup, each of the nine replicas reads its own copy of the journal. */
@@ -95,12 +104,15 @@ class AgeingIT {
                   .isLessThan(countedBytes + UNCOUNTED_GROWTH_BYTES);
             });
     assertThat(countedBytes).as("the heap for new segments").isPositive();
-    assertThat(metric("ottla_key_index_bytes")).isPositive();
+    assertThat(metric("ottla_key_index_bytes{")).isPositive();
+    double codeBytes = metric("jvm_memory_pool_used_bytes{pool=\"Code");
+    System.out.printf("code cache: usedBytes=%.0f%n", codeBytes);
+    assertThat(codeBytes).isBetween(1.0, metric("jvm_memory_pool_max_bytes{pool=\"Code") * 3 / 4);
     killAndCheckThatNothingIsLost();
   }
 
   private void start() throws Exception {
-    server = new TestServer(directory).startWithSmallestMemory();
+    server = new TestServer(directory).startWithMemory(memoryMib);
     api = new Api(server.url());
     TestServer.awaitReady(server, api);
   }
@@ -171,13 +183,14 @@ class AgeingIT {
         page = api.get(path + "&cursor=" + page.required("cursor").asString()).expect(200);
       }
     }
-    await().until(() -> metric("ottla_key_index_pending_partitions") == 0);
+    await().until(() -> metric("ottla_key_index_pending_partitions{") == 0);
   }
 
-  private double metric(String name) throws Exception {
+  /** Returns the sum of the samples whose name and labels begin with the prefix. */
+  private double metric(String prefix) throws Exception {
     return api.text("/metrics")
         .lines()
-        .filter(line -> line.startsWith(name + "{"))
+        .filter(line -> line.startsWith(prefix))
         .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
         .sum();
   }
@@ -215,7 +228,7 @@ class AgeingIT {
   }
 
   private void killAndCheckThatNothingIsLost() throws Exception {
-    SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
+    SmallestMemory.assertPeakBelow(memoryMib, server);
     server.kill();
     api.close();
     start();
@@ -230,6 +243,6 @@ class AgeingIT {
         api.get("/events?topic=large&partition=0&max_events=1&offset=" + rounds / 2).expect(200);
     assertThat(middle.at("/events/0/offset").asLong()).isEqualTo(rounds / 2);
     acceptJobs();
-    SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
+    SmallestMemory.assertPeakBelow(memoryMib, server);
   }
 }

@@ -72,10 +72,16 @@ public record TestServer(Path directory) {
   /** Starts the server on a free port with {@link SmallestMemory}, and any further arguments. */
   public ServerProcess startWithSmallestMemory(String... arguments)
       throws IOException, InterruptedException {
+    return startWithMemory(SmallestMemory.MIB, arguments);
+  }
+
+  /** Starts the server on a free port, with the launcher's JVM options for that much memory. */
+  public ServerProcess startWithMemory(int memoryMib, String... arguments)
+      throws IOException, InterruptedException {
     var base =
         command("--port", "0", "--kafka-port", "0", "--data-dir", dataDirectory().toString());
     return ServerProcess.start(
-        SmallestMemory.apply(base.withArguments(arguments), Path.of("../..")),
+        SmallestMemory.apply(base.withArguments(arguments), Path.of("../.."), memoryMib),
         HangTimeout.DURATION);
   }
 

@@ -27,15 +27,23 @@ public final class SmallestMemory {
    * launcher derives from it. Such a server exits when its heap is full.
    */
   public static ServerProcess.Command apply(ServerProcess.Command command, Path checkout) {
+    return apply(command, checkout, MIB);
+  }
+
+  /** Does the same with another setting, for a test that compares the profiles. */
+  public static ServerProcess.Command apply(
+      ServerProcess.Command command, Path checkout, int memoryMib) {
     String launcher = checkout.resolve("ottla").toAbsolutePath().toString();
     return new ServerProcess.Command(
             List.of("bash", "-c", SCRIPT, "bash", launcher),
             command.classPath(),
-            command.jvmOptions().stream().filter(option -> !option.startsWith("-Xm")).toList(),
+            command.jvmOptions().stream()
+                .filter(option -> !option.matches("-Xm.*|-XX:TieredStopAtLevel=.*"))
+                .toList(),
             command.arguments(),
             command.workingDirectory(),
             command.log())
-        .withArguments("--memory", MIB + "MiB");
+        .withArguments("--memory", memoryMib + "MiB");
   }
 
   /**
