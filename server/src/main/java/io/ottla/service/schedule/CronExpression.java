@@ -83,7 +83,7 @@ record CronExpression(
       throw new IllegalArgumentException("expected five fields, such as 30 2 * * MON-FRI");
     }
     // The library reads SUN as 7, also where it begins a range.
-    Cron cron = PARSER.parse(text.toUpperCase(Locale.ROOT).replace("SUN-", "0-"));
+    Cron cron = PARSER.parse(text.toUpperCase(Locale.ROOT).replaceAll("SUN-(?!SUN)", "0-"));
     long weekdays = bits(cron.retrieve(CronFieldName.DAY_OF_WEEK).getExpression(), 0, 7);
     return new CronExpression(
         bits(cron.retrieve(CronFieldName.MINUTE).getExpression(), 0, 59),

@@ -50,6 +50,7 @@ class CronExpressionTest {
           SUN     | 7
           0-2     | 1 2 7
           SUN-TUE | 1 2 7
+          SUN-SUN | 7
           5-7     | 5 6 7
           FRI-SUN | 5 6 7
           7-7     | 7

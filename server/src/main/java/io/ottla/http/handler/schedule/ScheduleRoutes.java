@@ -12,6 +12,7 @@ import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.Page;
 import io.ottla.platform.result.PageRequest;
+import io.ottla.platform.result.ServiceException;
 import io.ottla.service.Services;
 import io.ottla.service.schedule.ScheduleUpdate;
 import io.ottla.service.schedule.Schedules;
@@ -99,7 +100,7 @@ public final class ScheduleRoutes {
     String name = fields.requiredText("name");
     ScheduleUpdate update = ScheduleFields.parse(fields, Optional.empty());
     Schedules.Creation creation = schedules(request).create(fields.text("cluster"), name, update);
-    return reply(request, creation.isNew() ? 201 : 200, creation.ref());
+    return describeSaved(request, creation.isNew() ? 201 : 200, creation.ref());
   }
 
   private Reply list(Request request) {
@@ -133,7 +134,8 @@ public final class ScheduleRoutes {
     Fields fields = request.fields(ScheduleFields.DEFINITION.and(Set.of("paused", "cluster")));
     ScheduleUpdate update = ScheduleFields.parse(fields, Optional.empty());
     String name = request.pathParameter(0);
-    return reply(request, 200, schedules(request).alter(fields.text("cluster"), name, update));
+    return describeSaved(
+        request, 200, schedules(request).alter(fields.text("cluster"), name, update));
   }
 
   private Reply delete(Request request) {
@@ -144,6 +146,16 @@ public final class ScheduleRoutes {
   private Reply run(Request request) {
     return Reply.json(
         200, EventJson.of(schedules(request).run(clusterOf(request), request.pathParameter(0))));
+  }
+
+  /** Describes a changed schedule. Any error says that the change was saved. */
+  private Reply describeSaved(Request request, int status, ScheduleRef saved) {
+    try {
+      return reply(request, status, saved);
+    } catch (ServiceException e) {
+      String context = saved.schedule().name() + " was saved, but its progress is unavailable";
+      throw e.error().withContext(context).exception();
+    }
   }
 
   private Reply reply(Request request, int status, ScheduleRef ref) {
