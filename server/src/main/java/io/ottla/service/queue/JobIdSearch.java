@@ -16,8 +16,8 @@ import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
@@ -35,7 +35,7 @@ final class JobIdSearch {
   private final byte[] id;
   private final int limit;
   private final Candidates candidates;
-  private final SortedSet<Long> found = new TreeSet<>();
+  private final NavigableSet<Long> found = new TreeSet<>();
 
   /** The lower offsets have been examined or ruled out. */
   private long nextOffset;
@@ -59,7 +59,7 @@ final class JobIdSearch {
    * @param id the id in UTF-8
    * @param limit the number of offsets at which the search stops
    */
-  static SortedSet<Long> find(JobReader reader, byte[] id, int limit) throws IOException {
+  static NavigableSet<Long> find(JobReader reader, byte[] id, int limit) throws IOException {
     var search = new JobIdSearch(reader, id, limit);
     search.run();
     return search.found;

@@ -37,9 +37,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SortedSet;
 
 /**
  * Finds and changes the jobs that a request names, in a queue on which the caller has been
@@ -209,9 +209,9 @@ public final class Jobs {
     return reader;
   }
 
-  private static SortedSet<Long> findById(JobReader reader, byte[] id, OptionalLong deadlineNanos)
-      throws IOException {
-    SortedSet<Long> offsets = JobIdSearch.find(reader, id, MAX_SELECTED + 1);
+  private static NavigableSet<Long> findById(
+      JobReader reader, byte[] id, OptionalLong deadlineNanos) throws IOException {
+    NavigableSet<Long> offsets = JobIdSearch.find(reader, id, MAX_SELECTED + 1);
     if (deadlineNanos.isPresent()) {
       long fromOffset = offsets.isEmpty() ? 0 : offsets.last() + 1;
       JobIdSearch.findLatest(reader, id, fromOffset, deadlineNanos.getAsLong())

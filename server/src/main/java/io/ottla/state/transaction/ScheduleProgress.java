@@ -3,8 +3,8 @@ package io.ottla.state.transaction;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -28,7 +28,7 @@ public final class ScheduleProgress {
   /** The data group that stores the progress, and coordinates the transactions of schedules. */
   public static final int GROUP = 1;
 
-  private final SortedMap<UUID, Progress> byId = new ConcurrentSkipListMap<>();
+  private final NavigableMap<UUID, Progress> byId = new ConcurrentSkipListMap<>();
   private volatile long epoch;
 
   /**

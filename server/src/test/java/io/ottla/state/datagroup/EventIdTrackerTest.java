@@ -271,7 +271,7 @@ class EventIdTrackerTest {
   @Test
   void rateThatFitsTheShareIsNeverRejectedAndKeepsSevenEighthsOfTheIds() throws IOException {
     int capacity = 2_000;
-    setLimit((capacity + 1) * IdWindow.HEAP_BYTES_PER_ID);
+    setLimit((capacity + 1L) * IdWindow.HEAP_BYTES_PER_ID);
     int idsPerSecond = (int) (capacity * 8 / 9 / (MIN_WINDOW_MS / 1000 + 1));
 
     for (int second = 1; second <= 100; second++) {
