@@ -109,7 +109,9 @@ class SchedulePageIT {
 
   private static void create(String name, String topic) throws Exception {
     console.createTopic(topic);
-    String definition = "{'name':'%s','cron':'0 0 29 2 *','topic':'%s','key':'k','value':%s}";
-    console.post("/schedule", definition.formatted(name, topic, LARGE_NUMBER), 201);
+    String definition =
+        "{'name':'%s','cron':'0 0 29 2 *','topic':'%s','key':'k','value':%s}"
+            .formatted(name, topic, LARGE_NUMBER);
+    console.post("/schedule", definition, 201);
   }
 }

@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -43,6 +45,7 @@ class ProblemsTest {
 
   @Test
   void deadLettersAreAProblemOfTheirQueueUntilTheyAreDiscarded() {
+    Instant start = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     createQueueWithDeadLetter("mails");
 
     JsonNode problem = api.get("/problems?type=queue&name=mails").ok(200).at("/problems/0");
@@ -51,8 +54,8 @@ class ProblemsTest {
         .contains(
             "\"code\":\"dead_letters\",\"severity\":\"warning\"",
             "\"resource\":{\"type\":\"queue\",\"cluster\":\"c1\",\"name\":\"mails\"}",
-            "\"since\":null",
             "ottla job list --state dead --by-error --cluster c1 mails");
+    assertThat(Instant.parse(problem.required("since").asString())).isBetween(start, Instant.now());
     assertThat(codes("cluster=c10")).isEmpty();
     assertThat(codes("type=webhook&name=mails")).isEmpty();
     api.send("PATCH", "/queue/mails", "{\"paused\":true}").ok(200);

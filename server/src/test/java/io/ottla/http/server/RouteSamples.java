@@ -298,6 +298,22 @@ final class RouteSamples {
         404 queue_not_found {"queue":"none","accept":"@lease"}
         409 lease_lost {"queue":"mine-queue","accept":"@lease","events":[{"topic":"mine","value":1}]}
         403 forbidden:group by:other {"queue":"mine-queue","accept":"@lease"}
+      POST /schedule {"name":"mine","topic":"mine","cron":"0 1 29 2 *","value":{"a":[1]},"headers":{"a":"b"}}
+        404 cluster_not_found:cluster ?cluster=none
+        409 schedule_exists
+        404 topic_not_found:topic {"name":"new","topic":"none","cron":"* * * * *","value":1}
+        400 invalid_request:cron {"name":"new","topic":"mine","cron":"0 0 30 2 *","value":1}
+        422 key_required:key {"name":"new","topic":"compacted","cron":"* * * * *","value":1}
+      PATCH /schedule/none {"headers":{"a":"b"}}
+        404 cluster_not_found:cluster ?cluster=none
+        404 schedule_not_found
+        404 topic_not_found:topic /schedule/mine {"topic":"none"}
+      POST /schedule/none/run
+        404 cluster_not_found:cluster ?cluster=none
+        404 schedule_not_found
+      DELETE /schedule/none
+        404 cluster_not_found:cluster ?cluster=none
+        404 schedule_not_found
       [consume:mine@mine-*]
       GET /events?topic=mine&group=mine-readers&from=earliest
         404 cluster_not_found:cluster ?cluster=none
@@ -577,22 +593,6 @@ final class RouteSamples {
       DELETE /incoming-webhook/none
         404 incoming_webhook_not_found ?cluster=none
         404 incoming_webhook_not_found
-      POST /schedule {"name":"mine","topic":"mine","cron":"0 1 29 2 *","value":{"a":[1]},"headers":{"a":"b"}}
-        404 cluster_not_found:cluster ?cluster=none
-        409 schedule_exists
-        404 topic_not_found:topic {"name":"new","topic":"none","cron":"* * * * *","value":1}
-        400 invalid_request:cron {"name":"new","topic":"mine","cron":"0 0 30 2 *","value":1}
-        422 key_required:key {"name":"new","topic":"compacted","cron":"* * * * *","value":1}
-      PATCH /schedule/none {"headers":{"a":"b"}}
-        404 cluster_not_found:cluster ?cluster=none
-        404 schedule_not_found
-        404 topic_not_found:topic /schedule/mine {"topic":"none"}
-      POST /schedule/none/run
-        404 cluster_not_found:cluster ?cluster=none
-        404 schedule_not_found
-      DELETE /schedule/none
-        404 cluster_not_found:cluster ?cluster=none
-        404 schedule_not_found
       DELETE /registry/main/subjects/none
         404 404:cluster /registry/none/subjects/none
         404 40401

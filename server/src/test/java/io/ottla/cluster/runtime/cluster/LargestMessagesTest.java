@@ -118,8 +118,9 @@ class LargestMessagesTest {
     add(MessageShape.of(groupBytes / 512), "members_last_seen");
     add(MessageShape.of(1000).withText(4096), "restore_group");
     add(MessageShape.of(transactions, 3), "describe_transactions unfinished_transactions");
-    // A queue's partitions in one of three data groups, each with its recent failures.
-    add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3, 5), "query_queue");
+    // A queue's partitions in one of three data groups, each with its recent failures, or with
+    // jobs and their history.
+    add(MessageShape.of(LIMITS.of(StateKind.QUEUE_PARTITIONS) / 3, 5, 2), "query_queue");
   }
 
   private void addBackupMessages() {

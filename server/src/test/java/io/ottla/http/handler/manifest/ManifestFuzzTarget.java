@@ -38,7 +38,7 @@ public final class ManifestFuzzTarget {
       webhooks:
         - {name: tracking, topics: [orders], url: 'http://127.0.0.1:9000/a', headers: {X-A: b}, forward_headers: [c], paused: false}
       schedules:
-        - {name: nightly, cron: 30 2 * * MON-FRI, topic: orders, value: '{"a": 1}', headers: {h: v}}
+        - {name: nightly, cron: 30 2 * * MON-FRI, topic: orders, value: '[1, true]', headers: {h: v}}
       incoming_webhooks:
         - {name: payments, topic: orders, verification: stripe, secret: 0123456789abcdef, id_from: /id, key_from: /a/0, keep_headers: [x]}
       """;
