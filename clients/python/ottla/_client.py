@@ -73,6 +73,7 @@ class Ottla:
         self.webhooks = Webhooks(self._transport)
         #: Stability: experimental.
         self.incoming_webhooks = IncomingWebhooks(self._transport)
+        #: Stability: experimental.
         self.schedules = Schedules(self._transport)
 
     def __enter__(self) -> Self:
@@ -213,8 +214,8 @@ class Ottla:
         handle: Callable[[Job], object],
         *,
         concurrency: int = 1,
-        max_jobs: int | None = None,
-        stop_when_idle: bool = False,
+        max_jobs: int | None = None,  # Stability: experimental.
+        stop_when_idle: bool = False,  # Stability: experimental.
         raw: bool = False,
         stop: threading.Event | None = None,
     ) -> None:
@@ -244,8 +245,8 @@ class Ottla:
         self,
         topic: str,
         *,
-        key: object = ALL_KEYS,
-        order: Literal["oldest", "newest"] = "oldest",
+        key: object = ALL_KEYS,  # Stability: experimental.
+        order: Literal["oldest", "newest"] = "oldest",  # Stability: experimental.
         start: str | None = None,
         filter: str | None = None,
         raw: bool = False,
@@ -273,8 +274,8 @@ class Ottla:
         self,
         topic: str,
         *,
-        key: object = ALL_KEYS,
-        order: Literal["oldest", "newest"] = "oldest",
+        key: object = ALL_KEYS,  # Stability: experimental.
+        order: Literal["oldest", "newest"] = "oldest",  # Stability: experimental.
         start: str | None = None,
         filter: str | None = None,
         raw: bool = False,

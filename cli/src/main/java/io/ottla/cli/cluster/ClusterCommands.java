@@ -220,7 +220,10 @@ public final class ClusterCommands {
     @Option(
         names = "--log-directory",
         paramLabel = "DIR",
-        description = "Instead of NAME, the directory of an offline cluster whose name is lost.")
+        description = {
+          "Instead of NAME, the directory of an offline cluster whose name is lost.",
+          "Stability: experimental."
+        })
     private @Nullable String logDirectory;
 
     @Mixin private ForceOption force;

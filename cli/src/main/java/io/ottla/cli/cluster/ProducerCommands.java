@@ -24,7 +24,7 @@ public final class ProducerCommands {
       name = "delete",
       description = {
         "Deletes the idle HTTP and Kafka producers of an owner.",
-        "Stability: stable."
+        "Stability: experimental."
       })
   static final class ProducerDelete extends AdminCommand {
     @Parameters(paramLabel = "OWNER", description = "Owner, such as token:app or anonymous.")

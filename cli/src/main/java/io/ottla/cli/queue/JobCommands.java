@@ -57,7 +57,9 @@ public final class JobCommands {
 
     @Mixin private ConditionOptions conditions;
 
-    @Option(names = "--by-error", description = "Count the jobs by their last error instead.")
+    @Option(
+        names = "--by-error",
+        description = {"Count the jobs by their last error instead.", "Stability: experimental."})
     private boolean byError;
 
     @Mixin private LimitOption limit;

@@ -88,7 +88,10 @@ public final class WebhookCommands {
     @Option(
         names = "--search",
         paramLabel = "TEXT",
-        description = "List only webhooks whose name or URL contains this text.")
+        description = {
+          "List only webhooks whose name or URL contains this text.",
+          "Stability: experimental."
+        })
     private @Nullable String search;
 
     @Option(

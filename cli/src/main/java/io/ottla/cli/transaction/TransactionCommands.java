@@ -73,7 +73,7 @@ public final class TransactionCommands {
       name = "delete-id",
       description = {
         "Deletes transactional ids that have no open transaction.",
-        "Stability: stable."
+        "Stability: experimental."
       })
   static final class TransactionDeleteId extends AdminCommand {
     @Parameters(paramLabel = "ID", description = "Transactional id.")

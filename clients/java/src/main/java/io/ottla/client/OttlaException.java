@@ -44,6 +44,7 @@ public final class OttlaException extends RuntimeException {
    * @param code the machine-readable error code
    * @param message a human-readable sentence
    */
+  @Experimental
   public static OttlaException of(String code, String message) {
     return of(0, Map.of("code", code, "detail", message));
   }
@@ -55,6 +56,7 @@ public final class OttlaException extends RuntimeException {
    * @param message a human-readable sentence
    * @param cause the cause
    */
+  @Experimental
   public static OttlaException of(String code, String message, Throwable cause) {
     return new OttlaException(0, Map.of("code", code, "detail", message), cause);
   }
@@ -66,6 +68,7 @@ public final class OttlaException extends RuntimeException {
    * @param message a human-readable sentence
    * @param cause the cause; may be null
    */
+  @Experimental
   public static OttlaException noResponse(String code, String message, @Nullable Throwable cause) {
     return new OttlaException(0, Map.of("code", code, "detail", message, "retriable", true), cause);
   }
@@ -77,6 +80,7 @@ public final class OttlaException extends RuntimeException {
    * @param problem the fields of the document
    * @return the exception
    */
+  @Experimental
   public static OttlaException of(int status, Map<String, Object> problem) {
     return new OttlaException(status, problem, null);
   }
@@ -99,6 +103,7 @@ public final class OttlaException extends RuntimeException {
    * @param mayBeAppended whether the records may have been appended
    * @return a new exception whose cause is this one
    */
+  @Experimental
   public OttlaException withMayBeAppended(boolean mayBeAppended) {
     OttlaException e = new OttlaException(status, problem, this);
     e.problem.put("may_be_appended", mayBeAppended);

@@ -263,7 +263,7 @@ public final class Settings {
   public static final Setting<Duration> NODE_LOST_AFTER =
       define(
           "node_lost_after",
-          STABLE,
+          EXPERIMENTAL,
           ValueType.duration("10s", "87600h"),
           "30m",
           "How long a node may be unreachable before its brokers are rebuilt on other nodes."
@@ -471,7 +471,7 @@ public final class Settings {
   public static final Setting<String> LOG_ACCESS =
       define(
           "log.access",
-          STABLE,
+          EXPERIMENTAL,
           ValueType.keywordOrPath("off", "log"),
           "off",
           "The destination of the access log: off, the server log, or a separate file.");
@@ -479,7 +479,7 @@ public final class Settings {
   public static final Setting<String> LOG_AUDIT =
       define(
           "log.audit",
-          STABLE,
+          EXPERIMENTAL,
           ValueType.keywordOrPath("off", "log"),
           "log",
           "The destination of the audit log, which records administrative changes and denied"
@@ -537,7 +537,7 @@ public final class Settings {
   public static final Setting<Duration> LIMIT_REQUEST_TIMEOUT =
       define(
           "limits.request_timeout",
-          STABLE,
+          EXPERIMENTAL,
           ValueType.duration("1s", "1h"),
           "1m",
           "The maximum time to receive a request, from its first line to its last byte.");
@@ -554,7 +554,7 @@ public final class Settings {
   public static final Setting<Duration> LIMIT_IDLE_TIMEOUT =
       define(
           "limits.idle_timeout",
-          STABLE,
+          EXPERIMENTAL,
           ValueType.duration("1s", "1d"),
           "5m",
           "How long a connection may be idle between requests, or an upload may send no data.");
@@ -562,7 +562,7 @@ public final class Settings {
   public static final Setting<Integer> LIMIT_TOPIC_PARTITIONS =
       define(
           "limits.topic_partitions",
-          STABLE,
+          EXPERIMENTAL,
           ValueType.integer(1, 1_000),
           "1000",
           "The maximum number of partitions per topic. Existing topics that have more are not"

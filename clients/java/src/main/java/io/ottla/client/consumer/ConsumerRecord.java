@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.Header;
 import io.ottla.client.Stable;
 import io.ottla.client.TopicPartition;
@@ -56,6 +57,7 @@ public final class ConsumerRecord {
    * @param partition the partition number
    * @param offset the record's offset in the partition
    */
+  @Experimental
   public static Builder builder(String topic, int partition, long offset) {
     return new Builder(topic, partition, offset);
   }
@@ -240,6 +242,7 @@ public final class ConsumerRecord {
   }
 
   /** Builds a {@link ConsumerRecord}. Not thread-safe. */
+  @Experimental
   public static final class Builder {
     private final String topic;
     private final int partition;

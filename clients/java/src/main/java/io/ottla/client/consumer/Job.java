@@ -1,5 +1,6 @@
 package io.ottla.client.consumer;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.OttlaException;
 import io.ottla.client.Stable;
 import io.ottla.client.producer.ProducerRecord;
@@ -72,6 +73,7 @@ public final class Job {
    * @return the job
    * @throws IllegalArgumentException if the attempt number is less than 1
    */
+  @Experimental
   public static Job of(
       ConsumerRecord event, int delivery, Consumer<List<ProducerRecord>> onResults) {
     if (delivery < 1) {
@@ -110,6 +112,7 @@ public final class Job {
   }
 
   /** {@return the event's JSON object in UTF-8, as the server sent it} */
+  @Experimental
   public byte[] json() {
     return json.clone();
   }

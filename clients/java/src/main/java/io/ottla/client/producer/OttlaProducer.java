@@ -2,6 +2,7 @@ package io.ottla.client.producer;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.OttlaException;
 import io.ottla.client.Stable;
 import io.ottla.client.producer.TopicQueue.Lane;
@@ -239,6 +240,7 @@ public final class OttlaProducer implements AutoCloseable {
   }
 
   /** {@return the number of produce requests sent so far, including retries} */
+  @Experimental
   public long requests() {
     return senders.values().stream().mapToLong(sender -> sender.requestCount.sum()).sum();
   }

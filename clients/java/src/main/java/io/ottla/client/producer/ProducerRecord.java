@@ -1,5 +1,6 @@
 package io.ottla.client.producer;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.Header;
 import io.ottla.client.Stable;
 import io.ottla.client.wire.JsonText;
@@ -85,6 +86,7 @@ public final class ProducerRecord {
    * @param headers the headers, in order
    * @param id the id, or null
    */
+  @Experimental
   public ProducerRecord(
       String topic,
       @Nullable Integer partition,
@@ -256,6 +258,7 @@ public final class ProducerRecord {
   /**
    * {@return this record as an event of the HTTP API: a JSON object in UTF-8, including the topic}
    */
+  @Experimental
   public byte[] toJson() {
     return EventJson.encodeWithTopic(this);
   }

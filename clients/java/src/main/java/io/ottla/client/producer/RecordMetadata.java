@@ -1,5 +1,6 @@
 package io.ottla.client.producer;
 
+import io.ottla.client.Experimental;
 import io.ottla.client.Stable;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ public final class RecordMetadata {
    * @param timestamp epoch milliseconds
    * @param repeated whether the record was a duplicate
    */
+  @Experimental
   public RecordMetadata(
       String cluster, String topic, int partition, long offset, long timestamp, boolean repeated) {
     this.cluster = Objects.requireNonNull(cluster, "cluster");

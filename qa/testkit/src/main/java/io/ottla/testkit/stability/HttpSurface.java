@@ -86,7 +86,8 @@ public final class HttpSurface {
         .forEachEntry((type, body) -> addBody(subject + " " + type, body, Direction.RESPONSE));
     response
         .findValues("x-codes")
-        .forEach(codes -> codes.forEach(code -> surface.guarantee(subject, "code " + code)));
+        .forEach(
+            codes -> stable(codes).forEach(code -> surface.guarantee(subject, "code " + code)));
   }
 
   private void addBody(String subject, JsonNode body, Direction direction) {
@@ -121,7 +122,7 @@ public final class HttpSurface {
       required.forEach(name -> surface.require(subject, name));
     } else {
       // An enum is open-ended, so values may be added, but none may be removed or renamed.
-      ApiDescription.knownValues(schema)
+      stable(ApiDescription.knownValues(schema))
           .forEach(value -> surface.guarantee(subject, "may be " + value));
       surface.guarantee(subject, "is " + texts(schema.path("type")).stream().sorted().toList());
       required.stream()
@@ -161,6 +162,11 @@ public final class HttpSurface {
     CONSTRAINTS.stream()
         .filter(schema::has)
         .forEach(keyword -> surface.require(subject, keyword + " " + schema.get(keyword)));
+  }
+
+  private Stream<JsonNode> stable(JsonNode values) {
+    List<JsonNode> experimental = api.root().path("x-experimental-values").valueStream().toList();
+    return values.valueStream().filter(value -> !experimental.contains(value));
   }
 
   private static boolean isStable(JsonNode part) {

@@ -41,6 +41,10 @@ public final class ScriptSurface {
   private static final Pattern ATTRIBUTE =
       Pattern.compile("(?m)^ +((?:@@\\w+ )?)self\\.([a-z]\\w*(?:: .*?)?) = ");
 
+  /** A keyword parameter in Python, on a line of its own. */
+  private static final Pattern EXPERIMENTAL_PARAMETER =
+      Pattern.compile("(?m)^ +\\w+: .* = .*,  # Stability: experimental\\.\n");
+
   private final Surface surface;
   private final String language;
   private final String indent;
@@ -83,7 +87,8 @@ public final class ScriptSurface {
     library.exported.removeIf(name -> sources.containsKey(name + ".py"));
     sources.forEach(
         (file, source) -> {
-          String code = withLevels(source, "(?s)\\s*\"\"\".*?\"\"\"", " ");
+          String code = EXPERIMENTAL_PARAMETER.matcher(source).replaceAll("");
+          code = withLevels(code, "(?s)\\s*\"\"\".*?\"\"\"", " ");
           code = withLevels(code, "#: .*\\s*", "").replaceAll("(?m)(^| )# .*", "");
           code =
               code.replaceAll("@(property|static)\\w*\\s+", "$1 ").replaceAll("(?m)^ *@\\w.*", "");

@@ -12,6 +12,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HttpSurfaceTest {
   private static final String SAMPLE =
       """
+      x-experimental-values: [early, new]
       paths:
         /a:
           post:
@@ -26,6 +27,7 @@ class HttpSurfaceTest {
                 headers: {Cursor: {schema: {type: string}}}
                 content: {application/json: {schema: {$ref: '#/components/schemas/Thing'}}}
               '409': {content: {application/problem+json: {x-codes: [exists, busy]}}}
+              '429': {content: {application/problem+json: {x-codes: [slow, early]}}}
         /b:
           get: {operationId: trial, x-stability: experimental, responses: {}}
       components:
@@ -40,6 +42,7 @@ class HttpSurfaceTest {
             properties:
               id: {type: integer, format: int64}
               state: {type: string, enum: [up, down]}
+              age: {type: string, enum: [old, new]}
               tier: {x-stability: experimental, type: string}
               parts: {type: array, items: {properties: {size: {type: number}}}}
       """;
@@ -103,6 +106,8 @@ class HttpSurfaceTest {
           mode: ~ more: {required: [x], properties: {x: {type: string}}}\\n        mode:
           [exists, busy] ~ [exists, busy, full]
           [up, down] ~ [up, down, paused]
+          [slow, early] ~ [slow]
+          [old, new] ~ [old]
           [id, tier] ~ [id, state]
           tier: { ~ level: {
           state: ~ more: {type: string}\\n        state:

@@ -41,7 +41,8 @@ class PythonSurfaceTest {
               return True
 
           def send(
-              self, topic: str, value: object, *, key: str | None = None, delay: float = 0
+              self, topic: str, value: object, *, key: str | None = None, delay: float = 0,
+              priority: int = 0,  # Stability: experimental.
           ) -> Receipt:
               \"""Sends.\"""
               return self._post(topic)
@@ -90,6 +91,7 @@ class PythonSurfaceTest {
           offset: int ~ offset: int\\n    partition: int
           self.trial ~ self.attempt
           self._count ~ self._total
+          priority: int ~ rank: int
           """)
   void allowsCompatibleChange(String text, String replacement) {
     assertThat(changes.after(text, replacement)).isEmpty();

@@ -328,7 +328,7 @@ public enum Metric {
   HAS_LEADER(
       GAUGE,
       "ottla_raft_group_has_leader",
-      "[stable] 1 if the Raft group has a leader that accepts writes, else 0. Group 0 is the"
+      "[experimental] 1 if the Raft group has a leader that accepts writes, else 0. Group 0 is the"
           + " metadata group.",
       "cluster",
       "raft_group"),
@@ -490,8 +490,8 @@ public enum Metric {
   FSYNC_TIME(
       HISTOGRAM,
       "ottla_fsync_duration_seconds",
-      "[stable] Fsync latency. The files label is journal for Raft journals and other for all other"
-          + " files.",
+      "[experimental] Fsync latency. The files label is journal for Raft journals and other for all"
+          + " other files.",
       "files"),
   DISK_FREE(
       GAUGE,

@@ -33,6 +33,9 @@ info:
     **Limits:** 32 KiB for the URL and at most 200 headers, and 1 MiB for the body of a request that does not publish. JSON may be
     nested 500 levels deep. A decoded path must not have `.` or `..` as a segment.
     An `X-Request-Id` of up to 128 visible ASCII characters is echoed in the response.
+# The error codes and enum values that only an experimental feature causes in a stable operation.
+x-experimental-values: [drill, id_window_would_shrink, schedule, too_many_schedules]
+
 servers:
   - url: .
     description: The server that serves this document, by default http://127.0.0.1:8080
@@ -148,7 +151,7 @@ paths:
     delete:
       operationId: deleteOfflineCluster
       tags: [Clusters]
-      x-stability: stable
+      x-stability: experimental
       x-selectors: [log_directory]
       summary: Delete an offline cluster by its directory
       description: |
@@ -1417,7 +1420,7 @@ paths:
     delete:
       operationId: deleteProducers
       tags: [Publishing]
-      x-stability: stable
+      x-stability: experimental
       x-selectors: [owner]
       summary: Delete the idle producers of an owner
       description: |
@@ -1564,10 +1567,12 @@ paths:
           schema: {type: string}
         - name: Producer-Id
           in: header
+          x-stability: experimental
           description: Alternative to `producer_id`
           schema: {type: integer, format: int64, minimum: 1}
         - name: Producer-Sequence
           in: header
+          x-stability: experimental
           description: Alternative to `sequence`
           schema: {type: integer, format: int64, minimum: 0}
         - name: trace
@@ -2753,10 +2758,12 @@ paths:
           schema: {type: string}
         - name: Producer-Id
           in: header
+          x-stability: experimental
           description: Alternative to `producer_id`
           schema: {type: integer, format: int64, minimum: 1}
         - name: Producer-Sequence
           in: header
+          x-stability: experimental
           description: Alternative to `sequence`
           schema: {type: integer, format: int64, minimum: 0}
       requestBody:
@@ -3130,7 +3137,7 @@ paths:
     delete:
       operationId: deleteTransactionalIds
       tags: [Transactions]
-      x-stability: stable
+      x-stability: experimental
       x-selectors: [name, prefix]
       summary: Delete transactional ids that have no open transaction
       description: >-
@@ -3379,6 +3386,7 @@ paths:
           schema: {type: boolean}
         - name: view
           in: query
+          x-stability: experimental
           description: '`summary` returns `errors` instead of the jobs. Add up the counts of all pages.'
           schema: {type: string, enum: [summary]}
         - name: id
@@ -3722,6 +3730,7 @@ paths:
         - $ref: '#/components/parameters/Cluster'
         - name: search
           in: query
+          x-stability: experimental
           description: Part of the name or of a visible URL, in any case
           schema: {type: string}
         - name: topic
@@ -5184,6 +5193,7 @@ paths:
       parameters:
         - name: names
           in: query
+          x-stability: experimental
           description: 'Comma-separated metric names. Default: all metrics.'
           schema: {type: string}
       responses:
@@ -6501,6 +6511,7 @@ components:
                 type: string
                 x-extensible-enum: [open_transaction, bucket_unavailable, disk_full, corrupt_batch, too_many_segments, interrupted, no_leader]
     LostEvents:
+      x-stability: experimental
       description: The offsets whose events were given up with `accept_loss`, and those that a restored topic is known to have had after its restore point. Absent if there are none.
       type: array
       items:
@@ -6517,6 +6528,7 @@ components:
       properties:
         bucket: {type: string}
         deleted_topics:
+          x-stability: experimental
           description: |
             The topics of this deployment's clusters that were deleted after their oldest restore point, and have not been
             restored completely under their name, newest first; absent if there are none. A topic that no restore point has is listed, but cannot be restored.
@@ -6551,12 +6563,13 @@ components:
               newest_restore_point: {type: [string, 'null'], format: date-time}
               lag_ms: {type: [integer, 'null'], format: int64, description: The age of the oldest change that no restore point has}
               error: {type: [string, 'null']}
-              checked_at: {type: [string, 'null'], format: date-time, description: When this deployment last completed a scrub of the backup}
+              checked_at: {x-stability: experimental, type: [string, 'null'], format: date-time, description: When this deployment last completed a scrub of the backup}
               erasure_warning:
                 type: [string, 'null']
                 x-stability: experimental
                 description: Why the backup keeps deleted events beyond their deadline, and the remedy. Always null outside the server's bucket.
               damage:
+                x-stability: experimental
                 description: |
                   Up to 1,000 objects that this deployment knows to be damaged. Those that held the only copy of events name their offsets.
                   Null if it does not write the backup, and so has not looked. The cluster's `backup.damaged_objects` counts all of them.
@@ -6735,6 +6748,7 @@ components:
       properties:
         clusters: {type: array, items: {$ref: '#/components/schemas/Cluster'}}
         offline:
+          x-stability: experimental
           description: Clusters that exist on disk but are offline; omitted if there are none. Every page has all of them.
           type: array
           items:
@@ -6893,15 +6907,15 @@ components:
             state: {type: string, x-extensible-enum: [starting, active, failing, fenced, unknown]}
             newest_restore_point: {type: [string, 'null'], format: date-time}
             lag_ms: {type: integer, format: int64, description: The age of the oldest change that no restore point has}
-            damaged_objects: {type: integer, description: The number of objects that were found missing or corrupt}
-            checked_at: {type: [string, 'null'], format: date-time, description: When the last complete scrub of the backup ended}
+            damaged_objects: {x-stability: experimental, type: integer, description: The number of objects that were found missing or corrupt}
+            checked_at: {x-stability: experimental, type: [string, 'null'], format: date-time, description: When the last complete scrub of the backup ended}
             has_error: {type: boolean, description: Whether `GET /backup` reports an error for this cluster}
         log_directory: {type: string}
         partitions: {description: The default partition count for new topics, type: integer}
         retention_ms: {description: 'The default retention time for topics, in milliseconds; -1 means unlimited', type: integer, format: int64}
         brokers: {type: array, items: {$ref: '#/components/schemas/Broker'}}
         kafka_address: {description: 'The Kafka bootstrap address, such as `127.0.0.1:9092`, if a port is open', type: [string, 'null']}
-        kafka_error: {description: 'Why a Kafka port cannot be opened, such as `port 9092 is in use`', type: [string, 'null']}
+        kafka_error: {x-stability: experimental, description: 'Why a Kafka port cannot be opened, such as `port 9092 is in use`', type: [string, 'null']}
         is_default: {description: Whether a request without `cluster` refers to this cluster, type: boolean}
         created_at: {type: string, format: date-time}
         quarantined:
@@ -7024,6 +7038,7 @@ components:
                     size_bytes: {type: integer, format: int64}
                     in_sync: {description: Whether the broker is running and all its replicas are in sync, type: boolean}
               unused:
+                x-stability: experimental
                 description: Why the node will have no brokers unless an operator acts; otherwise `null`
                 type: [object, 'null']
                 required: [detail, command]
@@ -7031,6 +7046,7 @@ components:
                   detail: {type: string}
                   command: {description: 'The command that puts the node to work, if there is one', type: [string, 'null']}
         moves:
+          x-stability: experimental
           type: array
           items:
             type: object
@@ -7048,6 +7064,7 @@ components:
                 x-extensible-enum: [copying, handover, rebuilding]
               percent: {type: integer}
         waiting:
+          x-stability: experimental
           description: The brokers and voters that should leave their node but cannot be moved now; at most 1,000
           type: array
           items:
@@ -7416,6 +7433,7 @@ components:
             required: [first_offset, last_offset]
             properties: {first_offset: {type: integer, format: int64}, last_offset: {type: integer, format: int64}}
         waits_for:
+          x-stability: experimental
           description: The open transaction that holds back the last stable offset
           type: object
           properties: {transactional_id: {type: string}, since: {type: string, format: date-time}}
@@ -7727,8 +7745,8 @@ components:
         cluster: {description: The cluster that served the request, type: string}
         topic: {type: string}
         events: {description: 'The matches, newest first; may be empty', type: array, items: {$ref: '#/components/schemas/Event'}}
-        scanned_events: {description: Approximate number of events scanned by this request, type: integer, format: int64}
-        remaining_events: {description: Approximate number of events left to scan, type: integer, format: int64}
+        scanned_events: {x-stability: experimental, description: Approximate number of events scanned by this request, type: integer, format: int64}
+        remaining_events: {x-stability: experimental, description: Approximate number of events left to scan, type: integer, format: int64}
         filter_errors: {$ref: '#/components/schemas/FilterErrors'}
         damaged:
           description: Offset ranges that were skipped because they are corrupt on all replicas; omitted if there are none
@@ -8019,8 +8037,8 @@ components:
                   last_at: {type: string, format: date-time}
         lag: {description: 'The sum of the known lags, in events; `null` if none is known', type: [integer, 'null'], format: int64}
         lag_ms: {description: The maximum `lag_ms` of the partitions with a `lag`; `null` if unknown, type: [integer, 'null'], format: int64}
-        offsets_topic: {description: The internal topic that stores the group's committed offsets, type: string}
-        offsets_partition: {type: integer}
+        offsets_topic: {x-stability: experimental, description: The internal topic that stores the group's committed offsets, type: string}
+        offsets_partition: {x-stability: experimental, type: integer}
 
     SchemaSubmission:
       type: object
@@ -8156,11 +8174,12 @@ components:
         keep_headers: {$ref: '#/components/schemas/KeepHeaders'}
         tolerance_ms: {description: The maximum age of a signature; null if it has no timestamp, type: [integer, 'null']}
         previous_secret_expires_at: {description: Null if only one secret is valid, type: [string, 'null'], format: date-time}
-        accepted: {description: Requests that stored an event since the reachable nodes started, type: integer, format: int64}
-        repeated_count: {description: Requests whose events were already stored, type: integer, format: int64}
-        rejected: {description: Requests that got an error, type: integer, format: int64}
-        last_accepted_at: {description: The time of the latest successful request, type: [string, 'null'], format: date-time}
+        accepted: {x-stability: experimental, description: Requests that stored an event since the reachable nodes started, type: integer, format: int64}
+        repeated_count: {x-stability: experimental, description: Requests whose events were already stored, type: integer, format: int64}
+        rejected: {x-stability: experimental, description: Requests that got an error, type: integer, format: int64}
+        last_accepted_at: {x-stability: experimental, description: The time of the latest successful request, type: [string, 'null'], format: date-time}
         recent_rejections:
+          x-stability: experimental
           description: The latest rejection for each of up to ten reasons, newest first
           maxItems: 10
           type: array
@@ -8453,16 +8472,16 @@ components:
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
-        stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
+        stalled: {x-stability: experimental, description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
         oldest_at: {description: When the longest waiting job was stored or made due; `null` if none waits, type: [string, 'null'], format: date-time}
         time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
-        last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
+        last_worker_at: {x-stability: experimental, description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
-        by_topic: {description: Only in responses to GET, type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
+        by_topic: {x-stability: experimental, description: Only in responses to GET, type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
 
     Queues:
       type: object
@@ -8510,6 +8529,7 @@ components:
       x-extensible-enum: [none, partition, key]
 
     BlockedKeys:
+      x-stability: experimental
       description: The five keys with the most of the queue's `blocked` events. A key is omitted above 1 KiB, or if the caller may not consume its topic.
       type: array
       maxItems: 5
@@ -8549,6 +8569,7 @@ components:
         complete: {description: 'If false, repeat the request later to cover the unscanned events', type: boolean}
 
     RecentFailures:
+      x-stability: experimental
       description: The latest failed delivery for each of the last five distinct reasons, newest first
       type: array
       maxItems: 5
@@ -8564,6 +8585,7 @@ components:
           reason: {description: Empty if the worker gave no reason, type: string}
 
     FilterError:
+      x-stability: experimental
       description: The latest event on which the current filter failed; null if there is none
       type: [object, 'null']
       required: [topic, partition, offset, at, reason]
@@ -8575,6 +8597,7 @@ components:
         reason: {type: string}
 
     BlockingEvents:
+      x-stability: experimental
       description: For each partition of an ordered queue, the first unfinished event if it has failed or is not yet due
       type: array
       items:
@@ -8797,6 +8820,7 @@ components:
       properties:
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         errors:
+          x-stability: experimental
           description: 'With `view=summary`: the number of jobs in this page for each last error, the most frequent first. Numbers and UUIDs are replaced with `<n>`, except HTTP statuses'
           type: array
           maxItems: 1000
@@ -8810,6 +8834,7 @@ components:
         next_cursor: {$ref: '#/components/schemas/NextCursor'}
 
     JobHistory:
+      x-stability: experimental
       description: 'For a single job: its recent failures and changes, oldest first'
       type: array
       items:
@@ -8837,6 +8862,7 @@ components:
       maximum: 604800000
 
     QueueStatus:
+      x-stability: experimental
       description: The first of these conditions that applies
       type: string
       x-extensible-enum: [no_topic, losing_events, filter_failing, paused, suspended, no_workers, stalled, unreadable, failing, blocked, dead_letters, retrying, open_transaction, ok]
@@ -8922,7 +8948,7 @@ components:
         cluster: {type: string}
         owner: {$ref: '#/components/schemas/Owner'}
         topics: {type: array, items: {type: string}}
-        lease_ms: {type: integer}
+        lease_ms: {x-stability: experimental, type: integer}
         max_deliveries: {type: integer}
         retry_backoff_ms: {type: integer}
         retry_backoff_max_ms: {type: integer}
@@ -8945,16 +8971,16 @@ components:
         unscanned: {description: New and redriven events whose key or filter has not been examined yet, type: integer, format: int64}
         filtered: {description: Events that were passed over because they did not match or were aborted, type: integer, format: int64}
         filter_errors: {description: Events that were passed over because the filter failed on them, type: integer, format: int64}
-        stalled: {description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
+        stalled: {x-stability: experimental, description: Whether undeliverable events fill the queue's share of memory so that later events wait in the topic, type: boolean}
         oldest_at: {description: When the longest waiting job was stored or made due; `null` if none waits, type: [string, 'null'], format: date-time}
-        time_limit_ms: {$ref: '#/components/schemas/TimeLimitMs'}
+        time_limit_ms: {x-stability: experimental, $ref: '#/components/schemas/TimeLimitMs'}
         status: {$ref: '#/components/schemas/QueueStatus'}
-        last_worker_at: {description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
+        last_worker_at: {x-stability: experimental, description: 'When a worker last asked for events or acknowledged any, if known', type: [string, 'null'], format: date-time}
         recent_failures: {$ref: '#/components/schemas/RecentFailures'}
         last_filter_error: {$ref: '#/components/schemas/FilterError'}
         blocked_by: {$ref: '#/components/schemas/BlockingEvents'}
         blocked_keys: {$ref: '#/components/schemas/BlockedKeys'}
-        by_topic: {description: Only in responses to GET, type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
+        by_topic: {x-stability: experimental, description: Only in responses to GET, type: object, additionalProperties: {$ref: '#/components/schemas/QueueCounts'}}
         url: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
         secret: {description: Null unless the caller may manage the webhook, type: [string, 'null']}
         state:
@@ -8965,8 +8991,8 @@ components:
         ca_certificate: {description: Null unless it is set and the caller may manage the webhook, type: [string, 'null']}
         forward_headers: {type: array, items: {type: string}}
         restricted: {type: boolean}
-        logged_attempts: {description: The number of attempts in the attempt log, type: integer}
-        success_rate: {description: The fraction of the logged attempts that succeeded, type: [number, 'null']}
+        logged_attempts: {x-stability: experimental, description: The number of attempts in the attempt log, type: integer}
+        success_rate: {x-stability: experimental, description: The fraction of the logged attempts that succeeded, type: [number, 'null']}
         last_attempt: {oneOf: [{$ref: '#/components/schemas/DeliveryAttempt'}, {type: 'null'}]}
 
     Webhooks:
@@ -8974,8 +9000,8 @@ components:
       required: [webhooks, total, states, next_cursor]
       properties:
         webhooks: {description: 'Sorted by cluster and name; empty with `view=summary`', type: array, items: {$ref: '#/components/schemas/Webhook'}}
-        total: {description: The number of matches on all pages, type: integer}
-        states: {description: The number of webhooks in each state that match `search` and `topic`, type: object, additionalProperties: {type: integer}}
+        total: {x-stability: experimental, description: The number of matches on all pages, type: integer}
+        states: {x-stability: experimental, description: The number of webhooks in each state that match `search` and `topic`, type: object, additionalProperties: {type: integer}}
         summary:
           x-stability: internal
           description: Covers all webhooks that match `search` and `topic`. Null unless it was requested.
