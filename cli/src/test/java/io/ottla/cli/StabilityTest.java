@@ -10,9 +10,9 @@ import io.ottla.http.handler.page.PageRoutes;
 import io.ottla.platform.stability.Stability;
 import io.ottla.server.config.Settings;
 import io.ottla.state.metadata.TopicSetting;
-import io.ottla.testkit.stability.Baseline;
 import io.ottla.testkit.stability.HttpSurface;
 import io.ottla.testkit.stability.JavaSurface;
+import io.ottla.testkit.stability.Releases;
 import io.ottla.testkit.stability.ScriptSurface;
 import io.ottla.testkit.stability.Surface;
 import java.io.IOException;
@@ -32,7 +32,7 @@ import picocli.CommandLine;
 
 /**
  * Enforces {@code docs/stability.md}: everything has a level, and nothing that was stable in the
- * latest final release has changed incompatibly.
+ * latest final release has changed incompatibly. {@code -Dottla.renew} writes the baseline.
  */
 @Tag("merge")
 class StabilityTest {
@@ -75,12 +75,12 @@ class StabilityTest {
 
   @Test
   void nothingStableHasChangedIncompatibly() throws IOException {
-    String version = read("pom.xml").split("</?version>", 3)[1];
-    Baseline baseline =
-        new Baseline(
-            ROOT.resolve("qa/stable-surface.txt"), ROOT.resolve("cli/target/stable-surface.txt"));
+    Releases releases = new Releases(ROOT);
+    if (System.getProperty("ottla.renew") != null) {
+      releases.baseline().renew(releases.version(), SURFACE);
+    }
 
-    assertThat(baseline.check(version, SURFACE)).isEmpty();
+    assertThat(releases.baseline().incompatibleChanges(releases.version(), SURFACE)).isEmpty();
   }
 
   @Test

@@ -6,24 +6,28 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.backup.archive.GroupCut;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.restore.ReplayEquality;
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.runtime.cluster.Cluster;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
 import io.ottla.storage.bucket.DirectoryStore;
-import io.ottla.storage.bucket.ObjectInfo;
-import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.BucketDirectories;
+import io.ottla.testkit.stability.Releases;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -36,7 +40,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Uses a server's features before and after a snapshot, and replays the WAL up to the next one. The
- * bucket is saved in {@code target/golden}, as input for {@code GoldenBucketTest} at a new level.
+ * option {@code -Dottla.renew} keeps the data directory and the bucket for {@link GoldenDataTest}
+ * and {@code GoldenBucketTest}.
  */
 @Tag("soak")
 class ReplayEqualityTest {
@@ -60,24 +65,33 @@ class ReplayEqualityTest {
 
   @AfterEach
   void stop() throws IOException {
-    server.close();
+    if (server != null) {
+      server.close();
+    }
   }
 
   @Test
-  void replayGivesTheBytesOfTheNextSnapshot() throws Exception {
+  void replayGivesTheBytesOfTheNextSnapshot(@TempDir Path scratch) throws Exception {
     backUp();
     useFeatures("first");
     takeSnapshots();
     offloadSegment();
     useFeatures("second");
+    GoldenContents.create(server.api());
     post("/events", "{'topic':'first','value':{'n':1}}");
     server.api().delete("/topic/first-table").expect(204);
     awaitIdle();
     takeSnapshots();
 
+    server.close();
+    server = null;
+
     try (var store = new DirectoryStore(directory.resolve("bucket"))) {
-      ReplayEquality.verify(store, directory);
-      save(store);
+      ReplayEquality.verify(store, scratch);
+    }
+    if (System.getProperty("ottla.renew") != null) {
+      createToken();
+      Releases.ofCheckout().renewGoldenData(zip(scratch.resolve("golden.zip")));
     }
   }
 
@@ -164,7 +178,7 @@ class ReplayEqualityTest {
   private void fillSegments(String topic, String policy) throws Exception {
     post(
         "/topic",
-        "{'name':'%s','partitions':1,'segment_bytes':1048576,'compression':'none','cleanup_policy':'%s'}"
+        "{'name':'%s','partitions':1,'retention_ms':-1,'segment_bytes':1048576,'compression':'none','cleanup_policy':'%s'}"
             .formatted(topic, policy));
     for (int i = 0; i < 4; i++) {
       post(
@@ -203,17 +217,24 @@ class ReplayEqualityTest {
     return reply.expect(reply.status() == 200 ? 200 : 201);
   }
 
-  private static void save(ObjectStore store) throws IOException {
-    Path file =
-        Files.createDirectories(Path.of("target/golden"))
-            .resolve("bucket-of-level-" + FeatureLevel.LATEST + ".zip");
-    try (var zip = new ZipOutputStream(Files.newOutputStream(file))) {
-      for (ObjectInfo object : store.list("main-")) {
-        zip.putNextEntry(new ZipEntry(object.key()));
-        try (InputStream in = store.open(object.key())) {
-          in.transferTo(zip);
+  private void createToken() throws IOException {
+    var file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
+    var created =
+        new Tokens(file, InstantSource.system()).create("ops", Permissions.ALL, Optional.empty());
+    Files.writeString(directory.resolve("token"), created.secret().reveal());
+  }
+
+  private Path zip(Path file) throws IOException {
+    try (var zip = new ZipOutputStream(Files.newOutputStream(file));
+        Stream<Path> paths = Files.walk(directory)) {
+      for (Path path : paths.skip(1).sorted().toList()) {
+        boolean isDirectory = Files.isDirectory(path);
+        zip.putNextEntry(new ZipEntry(directory.relativize(path) + (isDirectory ? "/" : "")));
+        if (!isDirectory) {
+          Files.copy(path, zip);
         }
       }
     }
+    return file;
   }
 }

@@ -8,33 +8,53 @@ import java.util.stream.Stream;
 
 /**
  * The stable surface of the latest final release. The file's first line is {@code Ottla VERSION},
- * and the others are the lines of a {@link Surface}. Immutable.
+ * and the others are the lines of a {@link Surface}. Before the first release, the version is
+ * {@code unreleased}, and the file promises nothing. Immutable.
  *
- * @param file the committed baseline, which is empty and has version 0.0.0 until the first release
- * @param proposal where a new baseline is written, for a maintainer to review and copy
+ * <p>A line {@code compatible: CHANGE} exempts a change that is wrongly reported as incompatible.
  */
-public record Baseline(Path file, Path proposal) {
+public record Baseline(Path file) {
+  static final String EXEMPTION = "compatible: ";
   private static final String HEADER = "Ottla ";
 
-  /**
-   * Returns the reasons why this surface cannot be released as this version; empty if there are
-   * none. If a final version lacks only its own baseline, this writes the proposal.
-   */
-  public List<String> check(String version, Surface surface) throws IOException {
-    List<String> lines = Files.readAllLines(file);
-    String released = lines.getFirst().substring(HEADER.length());
-    List<String> changes =
-        major(version) > major(released)
-            ? List.of()
-            : surface.breakingChangesSince(lines.subList(1, lines.size()));
-    if (!changes.isEmpty() || version.equals(released) || version.contains("-")) {
-      return changes;
+  /** Returns the version whose surface this is. */
+  String release() throws IOException {
+    return Files.readAllLines(file).getFirst().substring(HEADER.length());
+  }
+
+  /** Returns the changes that this version must not make; empty if there are none. */
+  public List<String> incompatibleChanges(String version, Surface surface) throws IOException {
+    String release = release();
+    if (release.equals(Releases.UNRELEASED) || major(version) > major(release)) {
+      return List.of();
     }
-    Files.createDirectories(proposal.getParent());
-    Files.write(
-        proposal, Stream.concat(Stream.of(HEADER + version), surface.lines().stream()).toList());
-    return List.of(
-        "%s has no baseline. Review it, then: cp %s %s".formatted(version, proposal, file));
+    List<String> lines = Files.readAllLines(file);
+    List<String> promises =
+        lines.stream().skip(1).filter(line -> !line.startsWith(EXEMPTION)).toList();
+    return surface.breakingChangesSince(promises).stream()
+        .filter(change -> !lines.contains(EXEMPTION + change))
+        .toList();
+  }
+
+  /**
+   * Replaces the baseline with this surface.
+   *
+   * @throws IllegalStateException if the baseline is that of a release, unless this is another
+   *     final version without incompatible changes
+   */
+  public void renew(String version, Surface surface) throws IOException {
+    String release = release();
+    if (!release.equals(Releases.UNRELEASED)
+        && (version.equals(release) || !Releases.isFinal(version))) {
+      throw new IllegalStateException(
+          "the baseline of " + release + " is frozen until the next final release");
+    }
+    List<String> changes = incompatibleChanges(version, surface);
+    if (!changes.isEmpty()) {
+      throw new IllegalStateException("incompatible with " + release + ": " + changes);
+    }
+    String header = HEADER + (Releases.isFinal(version) ? version : Releases.UNRELEASED);
+    Files.write(file, Stream.concat(Stream.of(header), surface.lines().stream()).toList());
   }
 
   private static int major(String version) {

@@ -1,6 +1,6 @@
 /**
- * Lists what is stable in Ottla's interfaces, and compares it with the latest release. {@code
- * StabilityTest} calls it, on one thread.
+ * Lists what is stable in Ottla's interfaces, and compares it with the latest release. Tests call
+ * it, on one thread.
  */
 @NullMarked
 package io.ottla.testkit.stability;

@@ -1,11 +1,12 @@
 package io.ottla.testkit.stability;
 
+import static java.nio.file.StandardOpenOption.APPEND;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,48 +16,62 @@ class BaselineTest {
   private final Baseline baseline;
 
   BaselineTest(@TempDir Path directory) throws IOException {
-    baseline = new Baseline(directory.resolve("baseline"), directory.resolve("target/proposal"));
-    Files.writeString(baseline.file(), "Ottla 0.0.0\n");
+    baseline = new Baseline(Files.writeString(directory.resolve("baseline"), "Ottla unreleased\n"));
   }
 
   @Test
-  void candidatesOfTheFirstReleaseNeedNoBaseline() throws IOException {
-    assertThat(baseline.check("1.0.0-rc.4", surface("a"))).isEmpty();
-    assertThat(baseline.proposal()).doesNotExist();
+  void candidatesOfTheFirstReleasePromiseNothing() throws IOException {
+    baseline.renew("1.0.0-rc.1", surface("a"));
+
+    assertThat(baseline.incompatibleChanges("1.0.0-rc.1", surface("b"))).isEmpty();
+    baseline.renew("1.0.0", surface("b"));
+    assertThat(baseline.file()).hasContent("Ottla 1.0.0\nb");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"1.0.0", "1.0.1", "1.1.0-rc.1", "1.1.0"})
-  void incompatibleChangeFailsAndProposesNoBaseline(String version) throws IOException {
-    release("1.0.0", surface("a", "b"));
+  void incompatibleChangeFailsAndCannotBecomeTheBaseline(String version) throws IOException {
+    baseline.renew("1.0.0", surface("a", "b"));
 
-    assertThat(baseline.check(version, surface("a"))).singleElement().asString().endsWith(": b");
-    assertThat(baseline.proposal()).doesNotExist();
+    assertThat(baseline.incompatibleChanges(version, surface("a")))
+        .singleElement()
+        .asString()
+        .endsWith(": b");
+    assertThatIllegalStateException().isThrownBy(() -> baseline.renew(version, surface("a")));
+    assertThat(baseline.file()).hasContent("Ottla 1.0.0\na\nb");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1.0.0", "1.1.0-rc.1"})
+  void additionIsFrozenOnlyByTheNextFinalRelease(String version) throws IOException {
+    baseline.renew("1.0.0", surface("a"));
+
+    assertThat(baseline.incompatibleChanges(version, surface("a", "b"))).isEmpty();
+    assertThatIllegalStateException().isThrownBy(() -> baseline.renew(version, surface("a", "b")));
+    baseline.renew("1.1.0", surface("a", "d"));
+    assertThat(baseline.file()).hasContent("Ottla 1.1.0\na\nd");
   }
 
   @Test
-  void additionIsFrozenOnlyByTheNextFinalRelease() throws IOException {
-    release("1.0.0", surface("a"));
+  void exemptionCoversOnlyItsOwnChange() throws IOException {
+    baseline.renew("1.0.0", surface("a", "b"));
+    String change = baseline.incompatibleChanges("1.0.0", surface("a")).getFirst();
 
-    assertThat(baseline.check("1.0.0", surface("a", "b"))).isEmpty();
-    assertThat(baseline.check("1.1.0-rc.1", surface("a", "c"))).isEmpty();
-    release("1.1.0", surface("a", "d"));
-    assertThat(baseline.check("1.1.0", surface("a"))).singleElement().asString().endsWith(": d");
+    Files.writeString(baseline.file(), "compatible: " + change, APPEND);
+
+    assertThat(baseline.incompatibleChanges("1.0.0", surface()))
+        .singleElement()
+        .asString()
+        .endsWith(": a");
   }
 
   @Test
   void majorReleaseMayChangeAnything() throws IOException {
-    release("1.0.0", surface("a"));
+    baseline.renew("1.0.0", surface("a"));
 
-    assertThat(baseline.check("2.0.0-rc.1", surface("b"))).isEmpty();
-    release("2.0.0", surface("b"));
-  }
-
-  /** Follows the release procedure: the check fails until its proposal is copied. */
-  private void release(String version, Surface surface) throws IOException {
-    assertThat(baseline.check(version, surface)).singleElement().asString().contains("cp ");
-    Files.move(baseline.proposal(), baseline.file(), StandardCopyOption.REPLACE_EXISTING);
-    assertThat(baseline.check(version, surface)).isEmpty();
+    assertThat(baseline.incompatibleChanges("2.0.0-rc.1", surface("b"))).isEmpty();
+    baseline.renew("2.0.0", surface("b"));
+    assertThat(baseline.file()).hasContent("Ottla 2.0.0\nb");
   }
 
   private static Surface surface(String... stableSubjects) {

@@ -5,7 +5,6 @@ import static io.ottla.platform.result.Rejections.errorOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
@@ -14,36 +13,34 @@ import io.ottla.state.limit.StateUsage;
 import io.ottla.storage.bucket.DirectoryStore;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.ObjectInfo;
+import io.ottla.testkit.stability.Releases;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Replays saved backups, one for each feature level. {@code ReplayEqualityTest} creates them. Never
- * replace that of a released level: users have such backups too.
- */
+/** Replays the backup of each release, which {@code ReplayEqualityTest} has written. */
 class GoldenBucketTest {
   @TempDir Path scratch;
 
-  static IntStream levels() {
-    return IntStream.rangeClosed(FeatureLevel.V1_0, FeatureLevel.LATEST);
+  static List<Path> releases() throws IOException {
+    return Releases.ofCheckout().goldenData();
   }
 
   @ParameterizedTest
-  @MethodSource("levels")
-  void replayGivesTheBytesOfTheBuildThatWroteTheBackup(int level) throws IOException {
-    MemoryStore store = read(level);
+  @MethodSource("releases")
+  void replayGivesTheBytesOfTheBuildThatWroteTheBackup(Path zip) throws IOException {
+    MemoryStore store = read(zip);
 
     ReplayEquality.verify(store, scratch);
     BackupVerifier.verify(store, Optional.empty(), Optional.empty(), scratch, RestoreProgress.NONE);
@@ -54,7 +51,7 @@ class GoldenBucketTest {
     var directory = new ScratchDirectory(new SystemDisk(), DiskReserve.automatic(), scratch);
     SelectedBackup backup =
         SelectedBackup.use(
-            read(FeatureLevel.V1_0), Optional.empty(), Optional.empty(), selected -> selected);
+            read(releases().getFirst()), Optional.empty(), Optional.empty(), selected -> selected);
     long neededBytes;
     try (var replay =
         new Replay(
@@ -116,7 +113,7 @@ class GoldenBucketTest {
     return contents;
   }
 
-  private static MemoryStore read(int level) throws IOException {
-    return SavedBuckets.read("/bucket-of-level-" + level + ".zip");
+  private static MemoryStore read(Path zip) throws IOException {
+    return SavedBuckets.read(Files.newInputStream(zip), "bucket/");
   }
 }
