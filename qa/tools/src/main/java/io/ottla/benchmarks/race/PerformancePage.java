@@ -1,5 +1,6 @@
 package io.ottla.benchmarks.race;
 
+import static io.ottla.benchmarks.race.Metric.AGE;
 import static io.ottla.benchmarks.race.Metric.CPU;
 import static io.ottla.benchmarks.race.Metric.CPU_PER_RECORD;
 import static io.ottla.benchmarks.race.Metric.DEVICE_PER_RECORD;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,11 +30,16 @@ final class PerformancePage {
   /**
    * A generated part of the guide, which shows one run.
    *
-   * @param set the set of scenarios that the run must include
+   * @param set the value of {@code --scenario} for the scenarios that the run must include
    * @param savedResults the path of the run's results, relative to the guide
    */
   private record Table(
-      String set, List<Entrant> columns, List<Section> sections, String savedResults) {}
+      String set, List<Entrant> columns, List<Section> sections, String savedResults) {
+    boolean showsAnyOf(Results results) {
+      List<String> scenarios = sections.stream().map(Section::scenario).toList();
+      return results.samples().stream().map(Results.Sample::scenario).anyMatch(scenarios::contains);
+    }
+  }
 
   private static final List<Section> KAFKA_SECTIONS =
       List.of(
@@ -89,13 +94,34 @@ final class PerformancePage {
           "idle-workers",
           List.of(Entrant.OTTLA, Entrant.OTTLA_SMALL, Entrant.RABBITMQ),
           List.of(
-              new Section(Scenarios.JOB_DELAY, "16 idle workers", List.of(P50, P99, CPU, MEMORY)),
-              new Section(Scenarios.JOB_DELAY_256, "256 idle workers", List.of(P50, P99, CPU)),
-              new Section(Scenarios.JOB_DELAY_2000, "2,000 idle workers", List.of(P50, P99, CPU)),
-              new Section(Scenarios.JOBS, "16 busy workers", List.of(RATE, MEMORY)),
-              new Section(Scenarios.FIRST_MINUTE_JOBS, "The same, after one minute", List.of(RATE)),
+              new Section(
+                  Scenarios.JOB_DELAY, "16 idle workers", List.of(P50, P99, CPU, MEMORY, AGE)),
+              new Section(Scenarios.JOB_DELAY_256, "256 idle workers", List.of(P50, P99, CPU, AGE)),
+              new Section(
+                  Scenarios.JOB_DELAY_2000, "2,000 idle workers", List.of(P50, P99, CPU, AGE)),
+              new Section(Scenarios.JOBS, "16 busy workers", List.of(RATE, MEMORY, AGE)),
+              new Section(
+                  Scenarios.FIRST_MINUTE_JOBS, "The same, after one minute", List.of(RATE, AGE)),
               new Section(Scenarios.FIRST_WRITE, "Empty directories", List.of(Metric.FIRST_WRITE))),
           "internals/idle-race-results.tsv");
+
+  private static final Table READING =
+      new Table(
+          "reading," + Scenarios.MANY_PARTITIONS,
+          List.of(Entrant.OTTLA, Entrant.KAFKA),
+          List.of(
+              new Section(
+                  Scenarios.CATCH_UP,
+                  "Catch-up",
+                  List.of(RATE, Metric.CPU_PER_RECORD_WITHOUT_COMPILER)),
+              new Section(Scenarios.TAIL_1, "Tailing, 1 consumer", List.of(P50, P99, CPU)),
+              new Section(Scenarios.TAIL_16, "Tailing, 16 consumers", List.of(P50, P99, CPU)),
+              new Section(
+                  Scenarios.MANY_PARTITIONS,
+                  "Many partitions",
+                  List.of(Metric.CREATION, Metric.RECOVERY)),
+              new Section(Scenarios.MANY_PARTITIONS, "The same, idle", List.of(CPU, MEMORY))),
+          "internals/reading-race-results.tsv");
 
   private PerformancePage() {}
 
@@ -105,8 +131,8 @@ final class PerformancePage {
   }
 
   /**
-   * Replaces a generated part of the guide, and the saved copy of its results. The entrants of the
-   * run select the part.
+   * Replaces a generated part of the guide, and the saved copy of its results. The entrants and
+   * scenarios of the run select the part.
    *
    * @throws IOException if a result or a marker is missing, in which case nothing is changed
    */
@@ -115,10 +141,11 @@ final class PerformancePage {
     List<Entrant> entrants =
         results.samples().stream().map(Results.Sample::entrant).distinct().toList();
     Table table =
-        Stream.of(KAFKA, QUEUES, IDLE_WORKERS)
+        Stream.of(KAFKA, QUEUES, IDLE_WORKERS, READING)
             .filter(candidate -> candidate.columns.containsAll(entrants))
+            .filter(candidate -> candidate.showsAnyOf(results))
             .findFirst()
-            .orElseThrow(() -> new IOException("no table has the entrants " + entrants));
+            .orElseThrow(() -> new IOException("no table has these scenarios for " + entrants));
     boolean isKafka = table.equals(KAFKA);
     checkComplete(table, results);
     Path page = docs.resolve("performance.md");
@@ -146,7 +173,7 @@ final class PerformancePage {
 
   private static void checkComplete(Table table, Results results) throws IOException {
     Map<String, ComparisonScenario> scenarios =
-        new Scenarios().select(List.of(table.set), table.columns);
+        new Scenarios().select(List.of(table.set.split(",")), table.columns);
     for (Section section : table.sections) {
       ComparisonScenario scenario = Objects.requireNonNull(scenarios.get(section.scenario));
       for (Entrant entrant : table.columns) {
@@ -165,12 +192,7 @@ final class PerformancePage {
         new StringBuilder(row("Load", "Metric", table.columns.stream().map(Entrant::title)));
     out.append("|---|---|").append("--:|".repeat(table.columns.size())).append('\n');
     for (Section section : table.sections) {
-      List<Metric> metrics = new ArrayList<>(section.metrics);
-      if (!metrics.contains(Metric.FIRST_WRITE)
-          && results.rounds(section.scenario, Entrant.OTTLA, Metric.AGE).getCount() > 0) {
-        metrics.add(Metric.AGE);
-      }
-      for (Metric metric : metrics) {
+      for (Metric metric : section.metrics) {
         String load = metric == section.metrics.getFirst() ? section.title : "";
         out.append(
             row(
@@ -193,6 +215,6 @@ final class PerformancePage {
     String value = Report.format(results.mean(scenario, entrant, metric));
     double ratio = results.ratio(scenario, entrant, metric);
     boolean ottlaLoses = !entrant.isOttla() && (metric.isHigherBetter() ? ratio < 1 : ratio > 1);
-    return ottlaLoses && metric != Metric.AGE ? "**" + value + "**" : value;
+    return ottlaLoses && metric != AGE ? "**" + value + "**" : value;
   }
 }

@@ -32,6 +32,8 @@ final class Scenarios implements Iterable<String> {
   static final String CLIENT_FULL_SPEED = "ottla-client";
   static final String CLIENT_LOW_RATE = "ottla-client-100";
   static final String CATCH_UP = "catch-up";
+  static final String TAIL_1 = "tail-1";
+  static final String TAIL_16 = "tail-16";
   static final String MANY_PARTITIONS = "many-partitions";
 
   /** The scenarios that need new servers. Only {@link #FIRST_WRITE} may precede the others. */
@@ -101,9 +103,9 @@ final class Scenarios implements Iterable<String> {
 
   private void addReadingScenarios() {
     scenarios.put(CATCH_UP, new CatchUpScenario());
-    scenarios.put("tail-1", new JobDelayScenario(Receiver.KAFKA_CONSUMER, 1, Sender.KAFKA));
-    scenarios.put("tail-16", new JobDelayScenario(Receiver.KAFKA_CONSUMER, 16, Sender.KAFKA));
-    sets.put("reading", List.of(CATCH_UP, "tail-1", "tail-16"));
+    scenarios.put(TAIL_1, new JobDelayScenario(Receiver.KAFKA_CONSUMER, 1, Sender.KAFKA));
+    scenarios.put(TAIL_16, new JobDelayScenario(Receiver.KAFKA_CONSUMER, 16, Sender.KAFKA));
+    sets.put("reading", List.of(CATCH_UP, TAIL_1, TAIL_16));
   }
 
   private void addJobScenarios() {

@@ -22,6 +22,8 @@ class ReportTest {
           + PerformancePage.END
           + PerformancePage.start("idle-workers")
           + PerformancePage.END
+          + PerformancePage.start("reading,many-partitions")
+          + PerformancePage.END
           + PerformancePage.start("standard")
           + "stale\n"
           + PerformancePage.END
@@ -123,6 +125,19 @@ class ReportTest {
             "| 256 idle workers | median latency, ms | 300 | 400 | **200** |",
             "|  | age of the servers, s | 300 | 400 | 200 |",
             "| 2,000 idle workers | median latency, ms | 300 | – | **200** |");
+  }
+
+  @Test
+  void runThatReadsKeepsTheTableOfPublishing() throws IOException {
+    for (String set : List.of("reading", "many-partitions")) {
+      saveRound(set, Entrant.OTTLA, 300);
+      saveRound(set, Entrant.KAFKA, 200);
+    }
+
+    PerformancePage.update(docs, file);
+
+    assertThat(Files.readString(page))
+        .contains("stale", "| Many partitions | time to create and write, s | 300 | **200** |");
   }
 
   @Test
