@@ -260,6 +260,20 @@ class LauncherTest {
   }
 
   @Test
+  void startsWithAJdkThatLacksTheDiagnosticOptions() throws Exception {
+    stubAotTraining(CACHE_SCRIPT);
+    assertThat(awaitOutput(serve(Map.of()))).contains("AOTCache", "-XX:Tier2ProfileDelayFactor=1");
+
+    Files.writeString(bin.resolveSibling("release"), "JAVA_VERSION=\"25.0.99\"\n");
+    stubProgram(
+        "java",
+        "case \"$*\" in *DelayFactor*) exit 1;; *AOTMode*) %s;; *) echo \"ran $*\";; esac"
+            .formatted(CACHE_SCRIPT));
+
+    assertThat(awaitOutput(serve(Map.of()))).contains("ran ").doesNotContain("AOTCache");
+  }
+
+  @Test
   void memorySelectsTheCollectorAndTheCompiler() throws Exception {
     String[] small = {"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"};
 
