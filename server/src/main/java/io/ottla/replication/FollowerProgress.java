@@ -47,6 +47,15 @@ record FollowerProgress(
             .isPresent();
   }
 
+  /** Returns the number of entries that any member knows to be committed, and this one lacks. */
+  long lag() {
+    long commitIndex =
+        peers.values().stream()
+            .mapToLong(ReplicaStatus::commitIndex)
+            .reduce(local.commitIndex(), Math::max);
+    return Math.max(0, commitIndex - local.appliedIndex());
+  }
+
   /** Returns whether the replica has a leader and has caught up with its last reported progress. */
   boolean isInSync() {
     return hasLeader && local.upToDate() && !lagsBehindLeader();

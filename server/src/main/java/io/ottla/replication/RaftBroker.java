@@ -223,6 +223,14 @@ public final class RaftBroker implements AutoCloseable {
     return hosted == null || terminated.get() ? ReplicaStatus.ABSENT : hosted.replica().status();
   }
 
+  /** Returns how many committed entries a group's replica has yet to apply, or 0 without one. */
+  public long lag(int group) {
+    HostedReplica hosted = replicas.get(group);
+    return hosted == null || terminated.get()
+        ? 0
+        : FollowerProgress.of(hosted.replica(), config.network()).lag();
+  }
+
   /** Reads the end of a group's journal. Returns empty if the replica is not running. */
   public Optional<JournalEnd> readJournalEnd(int group) throws IOException {
     HostedReplica hosted = replicas.get(group);

@@ -241,6 +241,9 @@ class RemoteLinkTest {
           .until(
               () -> follower.outOfSyncReason(RemoteTestCluster.GROUP).orElse(""),
               reason -> reason.contains("the leader, broker 1, is at"));
+      assertThat(follower.lag(RemoteTestCluster.GROUP))
+          .as("entries that it has not received")
+          .isPositive();
       cluster.proxy(1, 3).setBlocked(false);
       Awaitility.await().until(() -> !follower.status(RemoteTestCluster.GROUP).isStalled());
       assertThat(follower.outOfSyncReason(RemoteTestCluster.GROUP)).isEmpty();
