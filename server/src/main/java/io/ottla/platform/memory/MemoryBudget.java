@@ -58,7 +58,10 @@ public record MemoryBudget(
   /** Maximum footprint of an incoming webhook on three replicas, with its recent rejections. */
   private static final int INCOMING_WEBHOOK_BYTES = 20 * 1024;
 
-  /** Footprint of one partition replica: its log, file names, indexes and empty window of ids. */
+  /**
+   * Footprint of one partition replica. Its log, file names and indexes take about 2.1 KB, and the
+   * append times for ages up to 1.9 KB after ten years of continuous writes.
+   */
   private static final int PARTITION_REPLICA_BYTES = 4 * 1024;
 
   /**

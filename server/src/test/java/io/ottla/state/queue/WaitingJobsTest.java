@@ -80,6 +80,17 @@ class WaitingJobsTest {
   }
 
   @Test
+  void timesOfRedrivesCountAsQueueState() {
+    takeJobs(1);
+    queue.ack(new Ack(AckType.REJECT, 1, 0, 1));
+    long deadBytes = queue.usedBytes();
+
+    queue.ack(new Ack(AckType.REDRIVE, 0, 0, 1));
+
+    assertThat(queue.usedBytes()).isGreaterThan(deadBytes + PackedRangeSet.PAGE_BYTES - 10);
+  }
+
+  @Test
   void stepOfTheClockDoesNotAgeARedrivenJob() {
     takeJobs(1);
     queue.ack(new Ack(AckType.REJECT, 1, 0, 1));
