@@ -128,18 +128,11 @@ public final class DeploymentStatsCollector {
   }
 
   private static List<ReplicaStats> replicaStats(int group, List<Broker> brokers) {
-    List<ReplicaStatus> statuses = new ArrayList<>();
-    long maxCommitIndex = -1;
+    List<ReplicaStats> replicas = new ArrayList<>();
     for (Broker broker : brokers) {
       ReplicaStatus status =
           broker.raft().map(raft -> raft.status(group)).orElse(ReplicaStatus.ABSENT);
-      statuses.add(status);
-      maxCommitIndex = Math.max(maxCommitIndex, status.commitIndex());
-    }
-    List<ReplicaStats> replicas = new ArrayList<>();
-    for (int i = 0; i < statuses.size(); i++) {
-      Broker broker = brokers.get(i);
-      ReplicaStatus status = statuses.get(i);
+
       replicas.add(
           new ReplicaStats(
               group,
@@ -149,7 +142,7 @@ public final class DeploymentStatsCollector {
               status.term(),
               status.commitIndex(),
               status.appliedIndex(),
-              Math.max(0, maxCommitIndex - status.appliedIndex()),
+              broker.raft().map(raft -> raft.lag(group)).orElse(0L),
               status.isStalled(),
               broker.raft().map(raft -> raft.checkpointOverdue(group)).orElse(Duration.ZERO)));
     }
@@ -198,7 +191,9 @@ public final class DeploymentStatsCollector {
 
   private Lag lag(Cluster cluster, Group group, String topic, long events) {
     OptionalLong ageMs =
-        events == 0 ? OptionalLong.of(0) : timeLagSampler.lagMs(cluster, group.name(), topic);
+        events == 0 && !timeLagSampler.waitsForFirstCommit(cluster, group.name(), topic)
+            ? OptionalLong.of(0)
+            : timeLagSampler.lagMs(cluster, group.name(), topic);
     return new Lag(group.name(), topic, events, ageMs, group.idleMs(cluster.clock().millis()));
   }
 

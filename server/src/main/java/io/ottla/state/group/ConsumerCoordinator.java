@@ -137,7 +137,7 @@ public final class ConsumerCoordinator {
         draft.add(new GroupRecord.MemberRemoved(draft.group().name(), member.id()));
       }
     }
-    rebalances.rebalance(draft, topics);
+    rebalances.rebalance(draft, topics, nowMs);
   }
 
   private Decision<KafkaGroupReply<ConsumerHeartbeatResult>> grantAssignment(

@@ -289,7 +289,8 @@ public final class HttpGroupCoordinator {
       return Decision.denied(error.get());
     }
     Memberships.removeMember(draft, request.memberId());
-    rebalances.rebalance(draft, topics);
+    // Only a topic that was created after the subscription can be new, and its events are too.
+    rebalances.rebalance(draft, topics, /* nowMs= */ 0);
     Savepoint savepoint = sessions.end(request.group(), request.memberId());
     return grant(draft, new Done(), List.of(savepoint));
   }
@@ -529,9 +530,9 @@ public final class HttpGroupCoordinator {
     Member activeMember = member.active() ? member : member.withActive(true, nowMs);
     if (!draft.group().member(activeMember.id()).equals(Optional.of(activeMember))) {
       draft.putMember(activeMember);
-      rebalances.rebalance(draft, topics);
+      rebalances.rebalance(draft, topics, nowMs);
     } else if (!rebalances.isUpToDate(draft.group().name(), topics)) {
-      rebalances.rebalance(draft, topics);
+      rebalances.rebalance(draft, topics, nowMs);
     }
   }
 

@@ -111,7 +111,7 @@ final class HttpGroupSweeper {
         }
       }
       if (!draft.records().isEmpty() || !rebalances.isUpToDate(group.name(), topics)) {
-        rebalances.rebalance(draft, topics);
+        rebalances.rebalance(draft, topics, nowMs);
       }
       long groupSequence = groups.stage(draft);
       sessions.recordChanges(savepoints, groupSequence);

@@ -48,6 +48,7 @@ final class Rebalance {
   private final SortedMap<UUID, GroupTopic> groupTopics;
   private final int nextGeneration;
   private final boolean addsPartitions;
+  private final long nowMs;
 
   /**
    * Creates a rebalance of the group.
@@ -60,7 +61,9 @@ final class Rebalance {
       Group group,
       Set<String> previouslySubscribed,
       ExistingTopics topics,
-      boolean addsPartitions) {
+      boolean addsPartitions,
+      long nowMs) {
+    this.nowMs = nowMs;
     this.addsPartitions = addsPartitions;
     this.group = group;
     this.previouslySubscribed = previouslySubscribed;
@@ -73,14 +76,15 @@ final class Rebalance {
    * Adds the rebalance records to the draft. Adds none if the group is already balanced. If there
    * is no memory for new partitions, only the known ones are assigned.
    */
-  static void run(GroupDraft draft, ExistingTopics topics) {
+  static void run(GroupDraft draft, ExistingTopics topics, long nowMs) {
     if (draft.group().header().isPresent()) {
       Set<String> previouslySubscribed = draft.original().subscribedTopics();
       List<GroupRecord> records =
-          new Rebalance(draft.group(), previouslySubscribed, topics, true).computeRecords();
+          new Rebalance(draft.group(), previouslySubscribed, topics, true, nowMs).computeRecords();
       if (!draft.admitRebalance(records)) {
         records =
-            new Rebalance(draft.group(), previouslySubscribed, topics, false).computeRecords();
+            new Rebalance(draft.group(), previouslySubscribed, topics, false, nowMs)
+                .computeRecords();
       }
       draft.addRebalanceRecords(records);
     }
@@ -190,13 +194,15 @@ final class Rebalance {
         previouslySubscribed.contains(layout.name()) ? 0 : layout.partitions();
     return groupTopics.merge(
         layout.id(),
-        new GroupTopic(layout.id(), layout.name(), layout.partitions(), initialPartitionCount),
+        new GroupTopic(
+            layout.id(), layout.name(), layout.partitions(), initialPartitionCount, nowMs),
         (previous, current) ->
             new GroupTopic(
                 previous.id(),
                 current.name(),
                 Math.max(previous.partitions(), current.partitions()),
-                previous.initialPartitionCount()));
+                previous.initialPartitionCount(),
+                previous.subscribedAtMs()));
   }
 
   private SortedMap<TopicPartition, String> targetAssignment(

@@ -21,8 +21,8 @@ final class RebalanceTracker {
   }
 
   /** Rebalances the draft's group and records the topic metadata version. */
-  void rebalance(GroupDraft draft, ExistingTopics topics) {
-    Rebalance.run(draft, topics);
+  void rebalance(GroupDraft draft, ExistingTopics topics, long nowMs) {
+    Rebalance.run(draft, topics, nowMs);
     if (draft.hasRejectedPartitions()) {
       invalidate(draft.group().name());
     } else {

@@ -67,6 +67,7 @@ class BackupAdministrationTest {
                 assertThat(api.get("/metrics").text())
                     .contains("ottla_backup_failing{cluster=\"c1\"} 1");
               });
+      MetricsPage.awaitProblem("backup_failing", api, "c1");
       assertThat(backup(api).get("newest_restore_point").isString()).isTrue();
       api.delete("/backup/c1").problem(503, "bucket_unavailable");
 

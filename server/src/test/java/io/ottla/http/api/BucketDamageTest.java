@@ -73,6 +73,7 @@ class BucketDamageTest {
       assertThat(api.get("/cluster/c1").text()).doesNotContain("can be restored");
       assertThat(MetricsPage.read(api).value("ottla_backup_damaged_objects", "cluster", "c1"))
           .isOne();
+      MetricsPage.awaitProblem("backup_damaged", api, "c1");
       key = bucket.keysContaining(damage.required("object").asString()).getFirst();
       original = StoredObjects.read(before, key);
     }

@@ -2,19 +2,20 @@ package io.ottla.http.api;
 
 import static io.ottla.http.api.MetricsPage.awaitProblem;
 import static io.ottla.platform.memory.TestBudgets.withBrokers;
+import static io.ottla.platform.memory.TestBudgets.withProducers;
 import static io.ottla.platform.memory.TestBudgets.withStateBytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.directory.space.DiskReserve;
-import io.ottla.cluster.runtime.Deployment;
-import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
-import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.http.server.HttpServer;
-import io.ottla.http.server.TestHttpConfigs;
+import io.ottla.kafka.server.BrokerPorts;
+import io.ottla.kafka.server.KafkaClients;
+import io.ottla.kafka.server.KafkaServer;
+import io.ottla.kafka.server.TestKafkaServers;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
+import io.ottla.storage.bucket.FaultyStore;
 import io.ottla.storage.bucket.MemoryStore;
 import io.ottla.storage.bucket.TestBucketSettings;
 import java.io.IOException;
@@ -24,8 +25,17 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +48,8 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -49,44 +61,47 @@ import tools.jackson.databind.JsonNode;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ProblemCausesTest {
   private static final AtomicLong NOW_MS = new AtomicLong(1_800_000_000_000L);
+  private static final AtomicInteger TESTS = new AtomicInteger();
+  private static final Duration POLL = Duration.ofMillis(20);
+  private static final int MAX_PRODUCERS = 8;
   private static final String IN_AN_HOUR = ",'delay_ms':3600000";
 
   @AutoClose private static EmbeddedDeployment server;
+  private static final FaultyStore BUCKET = new FaultyStore(new MemoryStore());
+  private static KafkaServer kafkaServer;
+  private static BrokerPorts ports;
+  private static String kafkaAddress;
   private static Api api;
   private String name;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
     var clock = new TestTime(NOW_MS::get);
-    var memory = MemoryBudget.ofHeap(1L << 30);
+    var memory = withProducers(MemoryBudget.ofHeap(1L << 30), MAX_PRODUCERS);
     var settings =
         EmbeddedDeployment.settings(Duration.ofMillis(100))
-            .withBucket(TestBucketSettings.of(new MemoryStore(), Duration.ofMillis(100)))
+            .withBucket(TestBucketSettings.of(BUCKET, Duration.ofMillis(100)))
             .withMemory(withStateBytes(withBrokers(memory, 1), 2_100_000));
-    var address =
-        new ServerAddress("127.0.0.1", 8080, TestDeployment.kafkaWithoutDefaultPort("127.0.0.1"));
-    var config =
-        TestDeployment.config(
-            List.of(directory),
-            address,
-            new SystemDisk(),
-            clock,
-            settings,
-            DiskReserve.automatic());
-    Deployment deployment = Deployment.open(config, Optional::empty);
-    server =
-        new EmbeddedDeployment(
-            deployment,
-            TestHttpConfigs.loopback(),
-            EmbeddedDeployment.startServices(deployment, clock, Map.of()));
+    server = EmbeddedDeployment.open(directory, clock, settings);
     api = server.api();
-    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
-    server.disableKafkaPorts();
+    kafkaServer = TestKafkaServers.start(server.services(), /* autoCreateTopics= */ false);
+    ports = BrokerPorts.start(server.deployment(), kafkaServer::listen);
+    api.post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1,\"kafka_port\":0}").ok(201);
+    kafkaAddress =
+        await()
+            .until(() -> api.get("/cluster/c1").ok(200).get("kafka_address"), JsonNode::isString)
+            .asString();
+  }
+
+  @AfterAll
+  static void stopKafka() {
+    ports.close();
+    kafkaServer.close();
   }
 
   @BeforeEach
   void createTopic(TestInfo test) {
-    name = test.getTestMethod().orElseThrow().getName();
+    name = test.getTestMethod().orElseThrow().getName() + TESTS.incrementAndGet();
     post("/topic", "{'name':'$','partitions':2}");
   }
 
@@ -97,7 +112,8 @@ class ProblemCausesTest {
     post(
         "/incoming-webhook",
         "{'name':'$','topic':'$','verification':'github','secret':'0123456789abcdef'}");
-    post("/schedule", "{'name':'$','topic':'$','cron':'0 0 29 2 *','value':1}");
+    post("/topic", "{'name':'ticks','partitions':1}");
+    post("/schedule", "{'name':'$','topic':'ticks','cron':'* * * * *','value':1}");
     publish(",'timestamp':1000000000000");
     ack("accept", "");
     advance(Duration.ofMinutes(10));
@@ -118,6 +134,128 @@ class ProblemCausesTest {
     advance(Duration.ofMinutes(10));
     assertNoErrorOrWarning();
     awaitProblem("retrying", api, name);
+  }
+
+  @Test
+  @Order(2)
+  void ordinaryUseByKafkaClientsIsNoErrorOrWarning() throws Exception {
+    post("/events", "{'topic':'$','partition':1,'value':'from before the consumers'}");
+    try (var producer = kafkaProducer();
+        var classic = kafkaConsumer("classic", "classic");
+        var modern = kafkaConsumer("modern", "consumer");
+        var worker =
+            new KafkaShareConsumer<>(
+                KafkaClients.config(kafkaAddress, Map.of("group.id", "shared")),
+                new StringDeserializer(),
+                new StringDeserializer())) {
+      worker.subscribe(List.of(name));
+      await()
+          .pollInSameThread()
+          .until(() -> worker.poll(POLL).isEmpty() && api.get("/queue/shared").status() == 200);
+      advance(Duration.ofSeconds(20));
+
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>(name, 0, 1_000_000_000_000L, "key", "imported")).get();
+      producer.commitTransaction();
+      for (var consumer : List.of(classic, modern)) {
+        await().pollInSameThread().until(() -> !consumer.poll(POLL).isEmpty());
+        // Like librdkafka, it commits nothing in the quiet partition.
+        consumer.commitSync(Map.of(new TopicPartition(name, 0), new OffsetAndMetadata(1)));
+      }
+      await().pollInSameThread().until(() -> !worker.poll(POLL).isEmpty());
+      worker.commitSync();
+      advance(Duration.ofMinutes(10));
+
+      assertNoErrorOrWarning();
+      assertThat(get("/group/classic").findValuesAsString("lag_ms")).containsOnly("0", "");
+    }
+  }
+
+  @Test
+  void kafkaConsumerThatIsStuckBeforeItsFirstCommitIsLagging() {
+    publish("");
+    try (var consumer = kafkaConsumer(name, "classic")) {
+      advance(Duration.ofMinutes(5));
+      publish("");
+      advance(Duration.ofMinutes(2));
+      publish("");
+      awaitLagSample();
+
+      assertThat(summaries())
+          .containsExactly(
+              "Consumer group \"$\" is lagging by an unknown number of events in topic \"$\".");
+      awaitProblem("group_lagging", api, name);
+
+      consumer.commitSync(Map.of(new TopicPartition(name, 1), new OffsetAndMetadata(0)));
+      assertThat(get("/group/$").get("lag_ms").asLong()).isEqualTo(120_000);
+      assertThat(MetricsPage.read(api).value("ottla_consumer_group_lag_seconds", "group", name))
+          .isEqualTo(120);
+
+      consumer.commitSync(Map.of(new TopicPartition(name, 0), new OffsetAndMetadata(3)));
+      awaitLagSample();
+      assertThat(summaries()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"classic", "consumer"})
+  void eventsWaitForAKafkaConsumerWithoutACommitOnlyIfTheyArriveWhileItRuns(String protocol) {
+
+    kafkaConsumer(name, protocol).close();
+    advance(Duration.ofMinutes(1));
+    publish("");
+    try (var _ = kafkaConsumer(name, protocol)) {
+      publish(""); // The consumer may not have looked up its start yet.
+      advance(Duration.ofSeconds(15));
+      assertThat(get("/group/$").at("/partitions/0/lag_ms").isNull()).isTrue();
+
+      publish("");
+      advance(Duration.ofSeconds(5));
+
+      assertThat(get("/group/$").at("/partitions/0/lag_ms").asLong()).isEqualTo(5_000);
+    }
+  }
+
+  @Test
+  void transactionThatIsOpenForAMinuteIsListed() {
+    try (var producer = kafkaProducer()) {
+      producer.beginTransaction();
+      var _ = producer.send(new ProducerRecord<>(name, "open"));
+      producer.flush();
+
+      advance(Duration.ofSeconds(61));
+
+      awaitProblem("open_transaction", api, name);
+      producer.abortTransaction();
+    }
+  }
+
+  @Test
+  void backupWhoseBucketDoesNotRespondIsLagging() {
+    BUCKET.inject(FaultyStore.Fault.STALL);
+    try {
+      publish("");
+      await()
+          .until(
+              () -> {
+                advance(Duration.ofMinutes(1));
+                return !get("/problems?type=backup").get("problems").isEmpty();
+              });
+
+      awaitProblem("backup_lagging", api, "c1");
+    } finally {
+      BUCKET.heal();
+    }
+  }
+
+  @Test
+  void limitThatIsNearlyReachedIsListed() {
+    for (int i = 1; i < MAX_PRODUCERS; i++) {
+      post("/producer", "{'name':'p'}");
+    }
+
+    awaitProblem("limit_near", api, "c1");
+    assertThat(get("/problems?type=cluster").toString()).contains("its limit on producers");
   }
 
   @Test
@@ -336,7 +474,8 @@ class ProblemCausesTest {
   }
 
   /** Waits, because the backup lags for a moment after the clock has moved. */
-  private static void assertNoErrorOrWarning() {
+  private void assertNoErrorOrWarning() {
+    awaitLagSample();
     await()
         .untilAsserted(
             () -> {
@@ -344,6 +483,64 @@ class ProblemCausesTest {
               assertThat(api.get("/metrics?names=ottla_problems").text())
                   .doesNotContain("\"error\"", "\"warning\"");
             });
+  }
+
+  /** Waits until the ages of groups have been sampled again. A missing age causes a sample. */
+  private void awaitLagSample() {
+    String probe = "probe" + TESTS.incrementAndGet();
+    post("/topic", "{'name':'%s','partitions':1}".formatted(probe));
+    post("/events", "{'topic':'%s','value':1}".formatted(probe));
+    post("/consumer", "{'topics':['%s'],'group':'%<s','from':'earliest'}".formatted(probe));
+    await()
+        .until(
+            () ->
+                MetricsPage.read(api)
+                    .find("ottla_consumer_group_lag_seconds", "group", probe)
+                    .isPresent());
+    api.delete("/topic/" + probe + "?force=true").ok(204);
+  }
+
+  private KafkaProducer<String, String> kafkaProducer() {
+    var config =
+        KafkaClients.config(
+            kafkaAddress, Map.of("transactional.id", name, "transaction.timeout.ms", 600_000));
+    var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
+    producer.initTransactions();
+    return producer;
+  }
+
+  /** Returns a consumer that has started at the end of the topic, and never commits by itself. */
+  private KafkaConsumer<String, String> kafkaConsumer(String group, String protocol) {
+    var config =
+        KafkaClients.config(
+            kafkaAddress,
+            Map.of(
+                "group.id",
+                group,
+                "group.protocol",
+                protocol,
+                "enable.auto.commit",
+                false,
+                "max.poll.interval.ms",
+                1_800_000,
+                "fetch.max.wait.ms",
+                20));
+    if (protocol.equals("classic")) {
+      config.put("session.timeout.ms", 1_800_000);
+    }
+    var consumer = new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer());
+    consumer.subscribe(List.of(name));
+    await()
+        .pollInSameThread()
+        .until(
+            () -> {
+              if (api.get("/group/" + group).json().path("members").isEmpty()) {
+                advance(Duration.ofSeconds(1)); // The first rebalance of a group is delayed.
+              }
+              return consumer.poll(POLL).isEmpty() && !consumer.assignment().isEmpty();
+            });
+    consumer.assignment().forEach(consumer::position);
+    return consumer;
   }
 
   private static void advance(Duration time) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.runtime.TestTime;
+import io.ottla.service.admin.Clusters.StopMode;
+import io.ottla.storage.bucket.MemoryStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -200,6 +202,101 @@ class WaitingAgeTest {
   }
 
   @Test
+  void rewoundGroupLagsSinceTheRewindAlsoAfterLaterCommitsAndARestart() throws IOException {
+    long consumerId = join("earliest");
+    publish("");
+    publish("");
+    server.api().delete("/consumer/" + consumerId).ok(204);
+    post("/offset", "{'group':'$','topic':'$','to':'latest'}");
+    advance(ofHours(5));
+
+    post("/offset", "{'group':'$','topic':'$','to':'earliest'}");
+    advance(ofMinutes(2));
+    assertGroupAge(ofMinutes(2));
+
+    post("/offset", "{'group':'$','topic':'$','offsets':[{'partition':0,'offset':1}]}");
+    restartAfter(ofMinutes(1));
+    assertGroupAge(ofMinutes(3));
+  }
+
+  @Test
+  void oldGroupHasNotWaitedForTheEventsOfATopicThatItAdds() {
+    post("/topic", "{'name':'first$','partitions':1}");
+    post("/consumer", "{'topics':['first$'],'group':'$','session_timeout_ms':3600000}");
+    publish("");
+    advance(ofMinutes(30));
+
+    join("earliest");
+    advance(ofMinutes(3));
+
+    assertGroupAge(ofMinutes(3));
+  }
+
+  @Test
+  void agesContinueFromTheRestorePoint(@TempDir Path other) throws IOException {
+    createWaitingWork();
+    advance(ofMinutes(10));
+    TestBackup backup = TestBackup.create(server.api(), "c1", other);
+    advance(ofHours(5));
+
+    try (var restored = EmbeddedDeployment.open(other.resolve("data"), new TestTime(NOW_MS::get))) {
+      backup.restore(restored.api(), "cluster=c1").ok(201);
+      advance(ofMinutes(2));
+
+      assertAges(restored.api(), ofMinutes(12));
+    }
+  }
+
+  @Test
+  void agesSurviveTheLossOfEachLeader(@TempDir Path other) throws Exception {
+    EmbeddedDeployment single = server;
+    try (var three = EmbeddedDeployment.open(other, new TestTime(NOW_MS::get))) {
+      server = three;
+      post("/cluster", "{'name':'c3','num_brokers':3}");
+      post("/topic", "{'name':'$','partitions':2}");
+      createWaitingWork();
+
+      for (int broker = 1; broker <= 3; broker++) {
+        advance(ofMinutes(10));
+        three.services().clusters().stopBroker("c3", broker, StopMode.CRASH);
+
+        assertAges(three.api(), ofMinutes(10L * broker));
+        three.services().clusters().startBroker("c3", broker);
+        await().until(() -> get("/problems?type=cluster").get("problems").isEmpty());
+      }
+    } finally {
+      server = single;
+    }
+  }
+
+  @Test
+  void offloadedJobThatAWorkerHasPassedOverWaitsSinceItsDueTime(@TempDir Path other)
+      throws IOException {
+    EmbeddedDeployment single = server;
+    var settings =
+        EmbeddedDeployment.settings(Duration.ofMillis(100))
+            .withBucket(TieredTopic.eagerSettings(new MemoryStore()));
+    try (var tiered = EmbeddedDeployment.open(other, new TestTime(NOW_MS::get), settings)) {
+      server = tiered;
+      post("/cluster", "{'name':'c1','num_brokers':1}");
+      post("/topic", "{'name':'$','partitions':1,'segment_bytes':1024,'compression':'none'}");
+      createQueue("");
+      publish("'delay_ms':3600000,'key':'%s'".formatted("x".repeat(1000)));
+      publish("");
+
+      ack("accept", take(), "");
+      await().until(() -> get("/topic/$").findValue("remote_bytes").asLong() > 0);
+
+      advance(ofMinutes(61));
+      publish("");
+
+      assertQueueAge(ofMinutes(1));
+    } finally {
+      server = single;
+    }
+  }
+
+  @Test
   void agesSurviveARestart() throws IOException {
     createQueue("");
     join("earliest");
@@ -208,12 +305,41 @@ class WaitingAgeTest {
     advance(ofMinutes(10));
     publish(IMPORTED);
 
-    server.close();
-    advance(ofMinutes(10));
-    server = EmbeddedDeployment.open(directory, new TestTime(NOW_MS::get));
+    restartAfter(ofMinutes(10));
 
     assertQueueAge(ofMinutes(20));
     assertThat(get("/group/$").get("lag_ms").asLong()).isEqualTo(1_200_000);
+  }
+
+  private void createWaitingWork() {
+    createQueue("");
+    join("earliest");
+    advance(ofMinutes(1));
+    publish(IMPORTED);
+  }
+
+  private static void restartAfter(Duration downtime) throws IOException {
+    server.close();
+    advance(downtime);
+    server = EmbeddedDeployment.open(directory, new TestTime(NOW_MS::get));
+  }
+
+  /**
+   * Waits for the leaders of the queue and the group, and asserts the first ages that they give.
+   */
+  private void assertAges(Api api, Duration age) {
+    JsonNode oldestAt =
+        await()
+            .until(() -> api.get("/queue/q" + name).json().path("oldest_at"), JsonNode::isString);
+    JsonNode lagMs =
+        await().until(() -> api.get("/group/" + name).json().path("lag_ms"), JsonNode::isNumber);
+    assertThat(Instant.parse(oldestAt.asString()))
+        .isEqualTo(Instant.ofEpochMilli(NOW_MS.get()).minus(age));
+    assertThat(lagMs.asLong()).isEqualTo(age.toMillis());
+  }
+
+  private void assertGroupAge(Duration age) {
+    assertThat(get("/group/$").get("lag_ms").asLong()).isEqualTo(age.toMillis());
   }
 
   private static void advance(Duration time) {

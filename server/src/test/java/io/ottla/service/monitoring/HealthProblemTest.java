@@ -1,6 +1,5 @@
 package io.ottla.service.monitoring;
 
-import static io.ottla.service.monitoring.ProblemAssertions.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.backup.BackupStatus;
@@ -58,7 +57,7 @@ class HealthProblemTest {
             .toList();
 
     assertThat(reports).hasSize(3);
-    assertProblem("erasure_overdue", reports.stream().findFirst());
+    assertKind(ProblemKind.ERASURE_OVERDUE, reports.stream().findFirst());
     assertThat(DescribeProblems.select(reports, ProblemScope.ALL))
         .map(HealthProblem::since)
         .containsExactly(Optional.of(Instant.ofEpochSecond(70)));
@@ -91,9 +90,9 @@ class HealthProblemTest {
     assertThat(failing.since()).isEmpty();
     assertThat(failing.toString()).doesNotContain("private");
     assertThat(ClusterChecks.backupProblem("c", current, 0)).isEmpty();
-    assertProblem("backup_damaged", ClusterChecks.backupProblem("c", current, 1));
-    assertProblem("backup_lagging", ClusterChecks.backupProblem("c", late, 0));
-    assertProblem("backup_failing", Optional.of(failing));
+    assertKind(ProblemKind.BACKUP_DAMAGED, ClusterChecks.backupProblem("c", current, 1));
+    assertKind(ProblemKind.BACKUP_LAGGING, ClusterChecks.backupProblem("c", late, 0));
+    assertKind(ProblemKind.BACKUP_FAILING, Optional.of(failing));
   }
 
   @Test
@@ -103,7 +102,7 @@ class HealthProblemTest {
       if (kind.evicts()) {
         assertThat(limitProblem(kind, 100)).isEmpty();
       } else {
-        assertProblem("limit_near", limitProblem(kind, 76));
+        assertKind(ProblemKind.LIMIT_NEAR, limitProblem(kind, 76));
       }
     }
   }
@@ -119,16 +118,16 @@ class HealthProblemTest {
     var open = List.of(new TransactionDescription(null, Instant.EPOCH, partitions));
 
     assertThat(TopicChecks.longTransactions("c", open, Instant.ofEpochSecond(60))).isEmpty();
-    assertProblem(
-        "open_transaction",
+    assertKind(
+        ProblemKind.OPEN_TRANSACTION,
         TopicChecks.longTransactions("c", open, Instant.ofEpochSecond(61)).stream().findFirst());
   }
 
   @Test
   void replicaIsAProblemIfItIsStalledOrFarBehind() {
     assertThat(replicaProblem(10_000, false)).isEmpty();
-    assertProblem("replica_lagging", replicaProblem(10_001, false));
-    assertProblem("replica_stalled", replicaProblem(0, true));
+    assertKind(ProblemKind.REPLICA_LAGGING, replicaProblem(10_001, false));
+    assertKind(ProblemKind.REPLICA_STALLED, replicaProblem(0, true));
   }
 
   private static Optional<HealthProblem> replicaProblem(long lag, boolean isStalled) {
@@ -146,6 +145,10 @@ class HealthProblemTest {
       String row = "| " + kind.severity().name().toLowerCase(Locale.ROOT) + " |";
       assertThat(guide).as(code).anyMatch(line -> line.startsWith(row) && line.contains(code));
     }
+  }
+
+  private static void assertKind(ProblemKind kind, Optional<HealthProblem> found) {
+    assertThat(found.map(HealthProblem::kind)).contains(kind);
   }
 
   private static HealthProblem ofQueue(ProblemKind kind, String name) {

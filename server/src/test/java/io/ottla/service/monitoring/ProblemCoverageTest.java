@@ -14,8 +14,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Requires a test that each problem and each alert appears when its cause is present. For their
- * absence, {@code ProblemCausesTest} and the first test in {@code qa/alerts.test.yml} cover all.
+ * Requires a test that each problem is listed, and each alert fires, when its cause is present. For
+ * their absence, {@code ProblemCausesTest} and the first test in {@code qa/alerts.test.yml} cover
+ * all.
  */
 class ProblemCoverageTest {
   private static final Pattern ASSERTION =

@@ -329,7 +329,7 @@ class DataGroupStateMachineTest {
   @Test
   void offsetsTopicRecordsUpdateGroupsAndSurviveRestore() throws IOException {
     TopicPartition partition = new TopicPartition(TOPIC_ID, 0);
-    CommittedOffset offset = new CommittedOffset("liked", 18, 3, true, "", 99, Map.of());
+    CommittedOffset offset = new CommittedOffset("liked", 18, 3, true, "", 99, 0, Map.of());
     GroupRecord record = new GroupRecord.OffsetSet("g1", partition, offset);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
     builder.append(

@@ -24,10 +24,20 @@ class AppendTimesTest {
 
       int earlier = offset - random.nextInt(Math.min(offset + 1, 1 << random.nextInt(13)));
       long ageMs = nowMs - appendedMs[earlier];
-      assertThat(nowMs - times.appendedByMs(earlier).orElseThrow())
+      assertThat(nowMs - times.appendedByMs(earlier, 0).orElseThrow())
           .isBetween(ageMs - Math.max(1024, ageMs / 4), ageMs);
     }
-    assertThat(times.appendedByMs(appendedMs.length)).isEmpty();
+    assertThat(times.appendedByMs(appendedMs.length, 0)).isEmpty();
+  }
+
+  @Test
+  void tenYearsOfAppendsFitIntoThePartitionsMemoryBudget() {
+    long offset = 0;
+    for (long ageMs = Duration.ofDays(3650).toMillis(); ageMs > 0; ageMs -= 500 + ageMs / 64) {
+      times.add(++offset, START_MS - ageMs);
+    }
+
+    assertThat(times.heapBytes()).isLessThan(1900);
   }
 
   @Test
@@ -38,7 +48,7 @@ class AppendTimesTest {
     }
 
     assertThat(times.marks()).hasSizeLessThan(80);
-    assertThat(new AppendTimes(times.marks()).appendedByMs(5000))
-        .isEqualTo(times.appendedByMs(5000));
+    assertThat(new AppendTimes(times.marks()).appendedByMs(5000, 0))
+        .isEqualTo(times.appendedByMs(5000, 0));
   }
 }

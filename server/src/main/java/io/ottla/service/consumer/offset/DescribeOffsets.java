@@ -19,7 +19,6 @@ import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
-import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LogOffsets;
@@ -38,6 +37,9 @@ import java.util.function.Function;
 
 /** Describes the positions, committed offsets and lag of consumers and groups. Thread-safe. */
 public final class DescribeOffsets {
+  /** How long a Kafka consumer may take to look up where it starts, once it has its partitions. */
+  private static final long START_LOOKUP_MS = 10_000;
+
   private final TopicResolver resolver;
   private final ConsumerLookup consumerLookup;
   private final GroupCoordinators coordinators;
@@ -233,21 +235,47 @@ public final class DescribeOffsets {
         offsets.logEndOffset(),
         offsets.lastStableOffset(),
         lag,
-        lag.orElse(0) > 0 ? waitMs(leaders, group, partition, lagStartOffset) : lag);
+        lag.equals(OptionalLong.of(0))
+            ? lag
+            : waitMs(
+                leaders,
+                group,
+                partition,
+                lagStartOffset,
+                lag.isPresent() ? Long.MIN_VALUE : startedByMs(group, partition, offsets)));
   }
 
-  /** Returns how long an event has waited for a group, or empty if its leader cannot be asked. */
+  /**
+   * Returns the guarded time after which every new event is for a group's consumers, wherever they
+   * have started. That is never while a transaction is open, whose events they cannot commit yet.
+   */
+  private static long startedByMs(Group group, TopicPartition partition, LogOffsets offsets) {
+    return group.members().values().stream()
+        .filter(member -> member.active() && offsets.lastStableOffset() == offsets.logEndOffset())
+        .mapToLong(
+            member -> Math.max(member.sinceMs(), group.dueSinceMs(partition)) + START_LOOKUP_MS)
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /**
+   * Returns how long the first event from an offset on that was stored after a time has waited for
+   * a group. Empty if there is none, or if its leader cannot be asked.
+   */
   private static OptionalLong waitMs(
-      LeaderOffsets leaders, Group group, TopicPartition partition, long offset) {
+      LeaderOffsets leaders, Group group, TopicPartition partition, long offset, long afterMs) {
     Optional<PartitionReader> reader = reader(leaders, partition);
     if (reader.isEmpty()) {
       return OptionalLong.empty();
     }
     GuardedClock clock = leaders.cluster().clock();
-    long createdAtMs = group.header().map(GroupHeader::createdAtMs).orElse(Long.MIN_VALUE);
+
     try {
-      return reader.get().appendedByMs(partition.topicId(), partition.partition(), offset).stream()
-          .map(appendedMs -> clock.ageOriginMs(Math.max(appendedMs, createdAtMs)))
+      return reader
+          .get()
+          .appendedByMs(partition.topicId(), partition.partition(), offset, afterMs)
+          .stream()
+          .map(appendedMs -> clock.ageOriginMs(Math.max(appendedMs, group.dueSinceMs(partition))))
           .map(sinceMs -> Math.max(0, clock.millis() - sinceMs))
           .findAny();
     } catch (IOException e) {

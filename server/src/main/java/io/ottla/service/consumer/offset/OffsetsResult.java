@@ -15,8 +15,9 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
    * @param lag the last stable offset minus the committed offset. The log start offset is used
    *     instead of a committed offset that is missing or below it. Empty if there are events, and
    *     it is unknown where the group starts
-   * @param lagMs the time since the oldest uncommitted event was stored, or since the group was
-   *     created if that is later; 0 if there is no lag, and empty if it is unknown
+   * @param lagMs how long the oldest uncommitted event has waited; 0 if there is no lag, and empty
+   *     if it is unknown. Without a {@code lag}, only the events count that were stored after the
+   *     consumers had started
    */
   public record PartitionProgress(
       String topic,

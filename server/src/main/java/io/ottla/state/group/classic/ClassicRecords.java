@@ -109,7 +109,7 @@ final class ClassicRecords {
         previous.createdAtMs(),
         group.members().isEmpty() ? emptySinceMs : 0,
         group.phase() == Phase.STABLE
-            ? updatedTopics(stored, previous, group, topics)
+            ? updatedTopics(stored, previous, group, topics, nowMs)
             : previous.topics(),
         metadata.toString(),
         previous.unknownFields(),
@@ -121,7 +121,7 @@ final class ClassicRecords {
    * refreshed.
    */
   private static SortedMap<UUID, GroupTopic> updatedTopics(
-      Group stored, GroupHeader previous, ClassicGroup group, ExistingTopics topics) {
+      Group stored, GroupHeader previous, ClassicGroup group, ExistingTopics topics, long nowMs) {
     SortedMap<UUID, GroupTopic> groupTopics = new TreeMap<>(previous.topics());
     groupTopics.keySet().removeIf(id -> topics.isAuthoritative() && topics.findById(id).isEmpty());
     TopicLists subscribed = new TopicLists();
@@ -134,7 +134,7 @@ final class ClassicRecords {
         .forEach(
             layout ->
                 groupTopics.merge(
-                    layout.id(), toGroupTopic(stored, layout), ClassicRecords::mergeTopic));
+                    layout.id(), toGroupTopic(stored, layout, nowMs), ClassicRecords::mergeTopic));
     return groupTopics;
   }
 
@@ -142,7 +142,7 @@ final class ClassicRecords {
    * Creates the entry for a topic that is new to the group. If a stored member already subscribed
    * to its name, the topic was created after the subscription, so its initial partition count is 0.
    */
-  private static GroupTopic toGroupTopic(Group stored, TopicLayout layout) {
+  private static GroupTopic toGroupTopic(Group stored, TopicLayout layout, long nowMs) {
     boolean alreadySubscribed =
         stored.members().values().stream()
             .anyMatch(member -> member.subscription().includes(layout.name()));
@@ -150,12 +150,17 @@ final class ClassicRecords {
         layout.id(),
         layout.name(),
         layout.partitions(),
-        alreadySubscribed ? 0 : layout.partitions());
+        alreadySubscribed ? 0 : layout.partitions(),
+        nowMs);
   }
 
   private static GroupTopic mergeTopic(GroupTopic previous, GroupTopic current) {
     return new GroupTopic(
-        previous.id(), current.name(), current.partitions(), previous.initialPartitionCount());
+        previous.id(),
+        current.name(),
+        current.partitions(),
+        previous.initialPartitionCount(),
+        previous.subscribedAtMs());
   }
 
   private static Member toStoredMember(

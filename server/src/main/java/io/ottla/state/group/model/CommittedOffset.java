@@ -14,6 +14,7 @@ import java.util.Map;
  *     against the log themselves
  * @param metadata an opaque string from the client; empty if there is none
  * @param committedAtMs the commit time by the guarded clock, in milliseconds
+ * @param rewoundAtMs when a commit last lowered the offset, by the guarded clock; 0 if none has
  * @param unknownFields fields written by a newer version, preserved as JSON text by field name
  */
 public record CommittedOffset(
@@ -23,6 +24,7 @@ public record CommittedOffset(
     boolean isDivergent,
     String metadata,
     long committedAtMs,
+    long rewoundAtMs,
     Map<String, String> unknownFields) {
   /** Leader epochs start at 1, and a client's commit with epoch 0 is stored as unknown. */
   private static final int BEFORE_FIRST_EPOCH = 0;
@@ -34,13 +36,34 @@ public record CommittedOffset(
   /** Returns a copy with a different offset. */
   public CommittedOffset withOffset(long newOffset) {
     return new CommittedOffset(
-        topic, newOffset, leaderEpoch, isDivergent, metadata, committedAtMs, unknownFields);
+        topic,
+        newOffset,
+        leaderEpoch,
+        isDivergent,
+        metadata,
+        committedAtMs,
+        rewoundAtMs,
+        unknownFields);
+  }
+
+  /** Returns the commit that replaces this one, with the time of the latest rewind. */
+  CommittedOffset replacedBy(CommittedOffset next) {
+    long timeMs = next.offset < offset ? next.committedAtMs : rewoundAtMs;
+    return new CommittedOffset(
+        next.topic,
+        next.offset,
+        next.leaderEpoch,
+        next.isDivergent,
+        next.metadata,
+        next.committedAtMs,
+        timeMs,
+        next.unknownFields);
   }
 
   /** Returns a copy marked as having diverged from the log at commit time. */
   public CommittedOffset asDivergent() {
     return new CommittedOffset(
-        topic, offset, leaderEpoch, true, metadata, committedAtMs, unknownFields);
+        topic, offset, leaderEpoch, true, metadata, committedAtMs, rewoundAtMs, unknownFields);
   }
 
   /**
@@ -58,6 +81,6 @@ public record CommittedOffset(
 
   public static CommittedOffset of(
       String topic, long offset, int leaderEpoch, String metadata, long nowMs) {
-    return new CommittedOffset(topic, offset, leaderEpoch, false, metadata, nowMs, Map.of());
+    return new CommittedOffset(topic, offset, leaderEpoch, false, metadata, nowMs, 0, Map.of());
   }
 }

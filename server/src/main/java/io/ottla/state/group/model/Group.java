@@ -121,6 +121,17 @@ public record Group(
   }
 
   /**
+   * Returns the guarded time before which no event of a partition has waited for the group: when
+   * the group was created, subscribed to the topic, or was rewound.
+   */
+  public long dueSinceMs(TopicPartition partition) {
+    long subscribedMs =
+        header.map(present -> present.subscribedAtMs(partition.topicId())).orElse(0L);
+    CommittedOffset commit = offsets.get(partition);
+    return commit == null ? subscribedMs : Math.max(subscribedMs, commit.rewoundAtMs());
+  }
+
+  /**
    * Returns whether the group has members, and all of them subscribe only to other topics. Inactive
    * members count, so that a crashed consumer does not hide its lag. An empty subscription may be
    * one that the server cannot parse, and so may include any topic.
@@ -206,7 +217,7 @@ public record Group(
         }
         case GroupRecord.OffsetSet set -> {
           newOffsets = copyOnWrite(newOffsets, offsets);
-          newOffsets.put(set.partition(), set.offset());
+          newOffsets.merge(set.partition(), set.offset(), CommittedOffset::replacedBy);
         }
         case GroupRecord.OffsetRemoved removed -> {
           newOffsets = copyOnWrite(newOffsets, offsets);

@@ -56,6 +56,12 @@ public record GroupHeader(
     return new GroupHeader(OTTLA, 0, nowMs, 0, new TreeMap<>(), "", Map.of(), owner);
   }
 
+  /** Returns when the group subscribed to a topic, or else when it was created. */
+  long subscribedAtMs(UUID topicId) {
+    GroupTopic topic = topics.get(topicId);
+    return topic == null ? createdAtMs : Math.max(createdAtMs, topic.subscribedAtMs());
+  }
+
   public GroupHeader withGeneration(int newGeneration) {
     return new GroupHeader(
         protocol, newGeneration, createdAtMs, emptySinceMs, topics, metadata, unknownFields, owner);
@@ -78,18 +84,25 @@ public record GroupHeader(
    * @param initialPartitionCount the partition count when the group first subscribed, or 0 if the
    *     topic was created later; partitions added since are read from the beginning, regardless of
    *     the subscription's start position
+   * @param subscribedAtMs when the group first subscribed, by the guarded clock; 0 if unknown
    * @param unsubscribedSinceMs when the group was first found to have left the topic (see {@link
    *     Group#hasLeft}); 0 if it has not
    */
   public record GroupTopic(
-      UUID id, String name, int partitions, int initialPartitionCount, long unsubscribedSinceMs) {
+      UUID id,
+      String name,
+      int partitions,
+      int initialPartitionCount,
+      long subscribedAtMs,
+      long unsubscribedSinceMs) {
     /** Creates a topic that a member subscribes to. */
-    public GroupTopic(UUID id, String name, int partitions, int initialPartitionCount) {
-      this(id, name, partitions, initialPartitionCount, 0);
+    public GroupTopic(
+        UUID id, String name, int partitions, int initialPartitionCount, long subscribedAtMs) {
+      this(id, name, partitions, initialPartitionCount, subscribedAtMs, 0);
     }
 
     public GroupTopic withUnsubscribedSince(long sinceMs) {
-      return new GroupTopic(id, name, partitions, initialPartitionCount, sinceMs);
+      return new GroupTopic(id, name, partitions, initialPartitionCount, subscribedAtMs, sinceMs);
     }
   }
 }

@@ -30,7 +30,8 @@ import tools.jackson.databind.node.ObjectNode;
  * {"type":"group","group":"g1"}
  *   {"version":1,"protocol":"ottla","generation":3,"created_guarded_ms":<ms>,
  *    ["empty_guarded_ms":<ms>,]
- *    "topics":[{"topic":"liked","topic_id":"<uuid>","partitions":3,"first_partitions":3}],
+ *    "topics":[{"topic":"liked","topic_id":"<uuid>","partitions":3,"first_partitions":3,
+ *               "since_guarded_ms":<ms>}],
  *    "owner":"token:app","metadata":""}
  * {"type":"member","group":"g1","member_id":"7"}
  *   {"version":1,"protocol":"ottla","topics":["liked"],"from":"earliest"|"latest"|<ms>,
@@ -39,7 +40,7 @@ import tools.jackson.databind.node.ObjectNode;
  *                   "revoking":false}],"metadata":""}
  * {"type":"offset","group":"g1","topic":"liked","topic_id":"<uuid>","partition":0}
  *   {"version":1,"offset":18,"leader_epoch":-1,"metadata":"","committed_guarded_ms":<ms>
- *    [,"unfit":true]}
+ *    [,"rewound_guarded_ms":<ms>][,"unfit":true]}
  * }</pre>
  *
  * <p>A sequence of records that is applied together has each long list of topics only once. Its
@@ -84,7 +85,14 @@ public final class GroupRecordJson {
           "assignment",
           "metadata");
   private static final Set<String> OFFSET_FIELDS =
-      Set.of("version", "offset", "leader_epoch", "metadata", "committed_guarded_ms", "unfit");
+      Set.of(
+          "version",
+          "offset",
+          "leader_epoch",
+          "metadata",
+          "committed_guarded_ms",
+          "rewound_guarded_ms",
+          "unfit");
 
   private GroupRecordJson() {}
 
@@ -251,7 +259,8 @@ public final class GroupRecordJson {
               .put("topic", topic.name())
               .put("topic_id", topic.id().toString())
               .put("partitions", topic.partitions())
-              .put("first_partitions", topic.initialPartitionCount());
+              .put("first_partitions", topic.initialPartitionCount())
+              .put("since_guarded_ms", topic.subscribedAtMs());
       if (topic.unsubscribedSinceMs() != 0) {
         entry.put("unsubscribed_since", topic.unsubscribedSinceMs());
       }
@@ -273,6 +282,7 @@ public final class GroupRecordJson {
               internedString(entry.required("topic")),
               partitions,
               initialPartitionCount,
+              entry.path("since_guarded_ms").longValue(0),
               entry.path("unsubscribed_since").longValue(0)));
     }
     return new GroupHeader(
@@ -366,6 +376,9 @@ public final class GroupRecordJson {
         .put("leader_epoch", offset.leaderEpoch())
         .put("metadata", offset.metadata())
         .put("committed_guarded_ms", offset.committedAtMs());
+    if (offset.rewoundAtMs() != 0) {
+      node.put("rewound_guarded_ms", offset.rewoundAtMs());
+    }
     if (offset.isDivergent()) {
       node.put("unfit", true);
     }
@@ -380,6 +393,7 @@ public final class GroupRecordJson {
         node.path("unfit").asBoolean(false),
         node.required("metadata").stringValue(),
         node.required("committed_guarded_ms").longValue(),
+        node.path("rewound_guarded_ms").longValue(0),
         unknownFields(node, OFFSET_FIELDS));
   }
 

@@ -117,7 +117,7 @@ class GroupRecordJsonTest {
             4,
             1,
             0,
-            new TreeMap<>(Map.of(TOPIC_ID, new GroupTopic(TOPIC_ID, "liked", 6, 3))),
+            new TreeMap<>(Map.of(TOPIC_ID, new GroupTopic(TOPIC_ID, "liked", 6, 3, 7))),
             "opaque",
             Map.of(),
             new Owner("token:app"));
