@@ -42,7 +42,9 @@ final class TemporaryDirectory {
 
   private final SystemDisk disk = new SystemDisk();
   private final List<Path> dataDirectories;
-  private final Optional<Path> fallback;
+
+  /** The fallback directory, or empty if none is in use. */
+  final Optional<Path> fallback;
 
   private TemporaryDirectory(List<Path> dataDirectories, Optional<Path> fallback) {
     this.dataDirectories = dataDirectories;
@@ -97,11 +99,6 @@ final class TemporaryDirectory {
             + " directory={}",
         defaultDirectory);
     return new TemporaryDirectory(dataDirectories, Optional.empty());
-  }
-
-  /** Returns the fallback directory, or empty if none is in use. */
-  Optional<Path> fallback() {
-    return fallback;
   }
 
   /**

@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
 final class Wiring {
   private static final Logger LOG = LoggerFactory.getLogger(Wiring.class);
 
-  private final Deployment deployment;
+  final Deployment deployment;
   private final Services services;
   private final HttpServer http;
   private final KafkaServerSetup kafka;
@@ -70,10 +70,6 @@ final class Wiring {
     this.kafka = kafka;
     this.securitySetup = securitySetup;
     this.bucket = bucket;
-  }
-
-  Deployment deployment() {
-    return deployment;
   }
 
   /**

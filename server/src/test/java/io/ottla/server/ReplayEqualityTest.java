@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.cluster.backup.archive.GroupCut;
 import io.ottla.cluster.backup.archive.RestorePoint;
 import io.ottla.cluster.backup.restore.ReplayEquality;
+import io.ottla.cluster.maintenance.TestMaintenance;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.authorization.Permissions;
@@ -60,7 +61,7 @@ class ReplayEqualityTest {
             "--backup-interval=1s",
             "--tiering-local-retention=1s");
     post("/cluster", "{'name':'main','num_brokers':3}");
-    cluster = server.wiring().deployment().onlineClusters().getFirst();
+    cluster = server.wiring().deployment.onlineClusters().getFirst();
   }
 
   @AfterEach
@@ -155,7 +156,7 @@ class ReplayEqualityTest {
   /** Without compression, because the bytes of a codec may change with its version. */
   private void compact(String topic) throws Exception {
     fillSegments(topic, "compact");
-    cluster.maintenance().compactor().sweep();
+    TestMaintenance.compactor(cluster.maintenance()).sweep();
     assertThat(
             server
                 .api()

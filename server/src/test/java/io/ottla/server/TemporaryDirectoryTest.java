@@ -24,10 +24,10 @@ class TemporaryDirectoryTest {
 
   @Test
   void secondProcessDoesNotDeleteFilesOfFirst() throws IOException {
-    Path first = findFallback().fallback().orElseThrow();
+    Path first = findFallback().fallback.orElseThrow();
     Files.createFile(first.resolve("library.so"));
 
-    Path second = findFallback().fallback().orElseThrow();
+    Path second = findFallback().fallback.orElseThrow();
 
     assertThat(first.resolve("library.so")).exists();
     assertThat(second).isNotEqualTo(first);
@@ -35,7 +35,7 @@ class TemporaryDirectoryTest {
 
   @Test
   void lockHolderDeletesFilesLeftByKilledProcesses() throws IOException {
-    Path staleDirectory = findFallback().fallback().orElseThrow();
+    Path staleDirectory = findFallback().fallback.orElseThrow();
     Files.createFile(staleDirectory.resolve("library.so"));
     Files.createFile(staleDirectory.resolveSibling("of-an-older-build.so"));
 
@@ -43,13 +43,13 @@ class TemporaryDirectoryTest {
     current.deleteStaleDirectories();
 
     assertThat(staleDirectory.getParent())
-        .isDirectoryContaining(current.fallback().orElseThrow()::equals);
+        .isDirectoryContaining(current.fallback.orElseThrow()::equals);
     assertThat(staleDirectory.getParent().toFile().list()).hasSize(1);
   }
 
   @Test
   void createdDirectoriesAreAccessibleOnlyByOwner() throws IOException {
-    Path processDirectory = findFallback().fallback().orElseThrow();
+    Path processDirectory = findFallback().fallback.orElseThrow();
 
     for (Path created :
         List.of(
@@ -67,7 +67,7 @@ class TemporaryDirectoryTest {
     TemporaryDirectory temporaryDirectory =
         TemporaryDirectory.find(directory, List.of(directory.resolve("data")));
 
-    assertThat(temporaryDirectory.fallback()).isEmpty();
+    assertThat(temporaryDirectory.fallback).isEmpty();
     assertThat(directory.resolve("data")).doesNotExist();
   }
 }

@@ -127,7 +127,9 @@ final class WebhooksBench implements Callable<Integer> {
     Path certificate =
         CertificateAuthority.open(new SystemDisk(), directory)
             .issue("endpoint", List.of("127.0.0.1"));
-    var files = new TlsFiles(certificate, directory.resolve("endpoint-key.pem"), Optional.empty());
+    var files =
+        new TlsFiles(
+            certificate, directory.resolve("endpoint-key.pem"), Optional.empty(), Optional.empty());
     try (TlsIdentity identity = TlsIdentity.start(files, ReloadListener.NONE)) {
       HttpsServer server = HttpsServer.create();
       server.setHttpsConfigurator(new HttpsConfigurator(identity.context()));

@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLParameters;
@@ -100,7 +99,6 @@ final class HttpListener implements AutoCloseable {
   private final Server server = newServer();
   private final ServerConnector connector;
   private volatile int port;
-  private volatile OptionalInt ingestPort = OptionalInt.empty();
 
   private HttpListener(HttpServer.Config config, Dispatcher dispatcher) {
     this.config = config;
@@ -150,7 +148,6 @@ final class HttpListener implements AutoCloseable {
     server.start();
     port = connector.getLocalPort();
     if (ingest != null) {
-      ingestPort = OptionalInt.of(ingest.getLocalPort());
       LOG.info("listening for incoming webhooks: port={}", ingest.getLocalPort());
     }
   }
@@ -224,11 +221,6 @@ final class HttpListener implements AutoCloseable {
   /** Returns the port that is or was bound. */
   int port() {
     return port;
-  }
-
-  /** Returns the port that is or was bound for incoming webhooks, if any. */
-  OptionalInt ingestPort() {
-    return ingestPort;
   }
 
   /** Serves a connection forwarded by another node, blocking until it ends. */

@@ -45,7 +45,7 @@ public final class HttpServer {
   private static final Duration STOP_POLL_INTERVAL = Duration.ofMillis(5);
 
   private final HttpListener listener;
-  private final Dispatcher dispatcher;
+  final Dispatcher dispatcher;
   private final AuthenticationFilter authFilter;
   private final Security security;
   private final SlowClientMonitor slowClients;
@@ -210,7 +210,7 @@ public final class HttpServer {
     return start(config, SlowClientMonitor.start(timeouts(config)));
   }
 
-  private static SlowClientMonitor.HttpTimeouts timeouts(Config config) {
+  static SlowClientMonitor.HttpTimeouts timeouts(Config config) {
     ClientLimits limits = config.limits();
     return new SlowClientMonitor.HttpTimeouts(
         limits.requestTimeout(),
@@ -258,17 +258,7 @@ public final class HttpServer {
     nodes.transport().registerSocketService(RequestForwarder.SERVICE, listener::serveForwarded);
   }
 
-  static HttpServer start(Config config, RouteTable routes) {
-    return start(config, routes, SlowClientMonitor.start(timeouts(config)));
-  }
-
-  static HttpServer start(Config config, RouteTable routes, SlowClientMonitor slowClients) {
-    HttpServer server = start(config, slowClients);
-    server.dispatcher.serve(routes);
-    return server;
-  }
-
-  private static HttpServer start(Config config, SlowClientMonitor slowClients) {
+  static HttpServer start(Config config, SlowClientMonitor slowClients) {
     MemoryPool requestPool = new MemoryPool(config.memory().requestBytes());
     AuthenticationFilter authFilter =
         AuthenticationFilter.start(config.security().authenticators());
@@ -299,11 +289,6 @@ public final class HttpServer {
     return listener.port();
   }
 
-  /** Returns the bound port that serves only incoming webhooks, if there is one. */
-  OptionalInt ingestPort() {
-    return listener.ingestPort();
-  }
-
   /** Returns the memory pool for requests, which is shared with other protocols. */
   public MemoryPool requestPool() {
     return dispatcher.requestPool();
@@ -312,16 +297,6 @@ public final class HttpServer {
   /** Includes the expiry time of the inter-node certificate in {@code /metrics}. */
   public void registerPeerCertificate(Supplier<Instant> expiry) {
     dispatcher.counts().registerCertificate("peers", expiry);
-  }
-
-  /** Returns the number of requests being processed, including streams. */
-  public int requestsInFlight() {
-    return dispatcher.inFlight();
-  }
-
-  /** Returns the number of open connections. */
-  int connections() {
-    return dispatcher.counts().connections();
   }
 
   /**

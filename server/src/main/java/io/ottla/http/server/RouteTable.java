@@ -30,7 +30,7 @@ public final class RouteTable {
    */
   private static final Pattern DOT_SEGMENT = Pattern.compile("(?:^|/)\\.\\.?(?:/|\\z)");
 
-  private final List<Route> routes;
+  final List<Route> routes;
 
   /** Routes without path parameters, by method and path. This is the common case. */
   private final Map<String, Map<String, Route>> staticRoutes = new HashMap<>();
@@ -67,11 +67,6 @@ public final class RouteTable {
             .put("/" + String.join("/", route.segments()), route);
       }
     }
-  }
-
-  /** Returns all routes in their original order. */
-  List<Route> routes() {
-    return routes;
   }
 
   /**

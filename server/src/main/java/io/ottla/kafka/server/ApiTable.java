@@ -70,9 +70,4 @@ public final class ApiTable {
   @Nullable Api<?> find(short key) {
     return byKey.get(key);
   }
-
-  /** Returns all APIs, in no particular order. */
-  Collection<Api<?>> all() {
-    return byKey.values();
-  }
 }

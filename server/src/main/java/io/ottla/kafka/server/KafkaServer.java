@@ -24,7 +24,7 @@ import org.apache.kafka.common.utils.internals.ImplicitLinkedHashMultiCollection
  * server's owner opens and closes. Thread-safe.
  */
 public final class KafkaServer implements AutoCloseable {
-  private final KafkaServerContext context;
+  final KafkaServerContext context;
   private final ShareSessions shareSessions;
   private final Set<KafkaListener> listeners = ConcurrentHashMap.newKeySet();
 
@@ -116,11 +116,6 @@ public final class KafkaServer implements AutoCloseable {
     KafkaListener listener = KafkaListener.start(broker, channels, context);
     listeners.add(listener);
     return listener;
-  }
-
-  /** Returns the components shared by all connections. */
-  KafkaServerContext context() {
-    return context;
   }
 
   /** Begins a graceful shutdown. See {@link ShareSessions#drain}. */

@@ -47,14 +47,14 @@ final class OwnerAccounts {
           .thenComparingLong(waiter -> waiter.thread().threadId());
 
   private final MemoryPool pool;
-  private final Map<String, Account> accounts = new HashMap<>();
+  final Map<String, Account> accounts = new HashMap<>();
 
   /** Has no empty set. Changed only under the monitor, which a release avoids if none waits. */
   private final Map<Claimant, NavigableSet<Waiter>> waiters = new ConcurrentHashMap<>();
 
   private record Waiter(long bytes, Thread thread, @Nullable FairShare share) {}
 
-  private static final class Account {
+  static final class Account {
     final Map<FairShare, Long> bytesByShare = new HashMap<>();
     long bytes;
     long nextScanNanos = System.nanoTime();
@@ -152,10 +152,6 @@ final class OwnerAccounts {
   synchronized boolean leavesHalfOfLimitFree(Claimant claimant, long bytes) {
     long ownBytes = heldBy(claimant);
     return fits(claimant, 2 * (ownBytes + bytes), pool.reservedBytes() - ownBytes);
-  }
-
-  synchronized int ownerCount() {
-    return accounts.size();
   }
 
   /**

@@ -16,12 +16,12 @@ final class QuotaTrackers {
   static final int MAX_IDLE = 10_000;
 
   /** The limits are part of the key, so changing them creates a new tracker. */
-  private record Key(String principal, RateLimits limits) {}
+  record Key(String principal, RateLimits limits) {}
 
   private final Cache<Key, QuotaTracker> referenced =
       Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
 
-  private final Cache<Key, QuotaTracker> retained =
+  final Cache<Key, QuotaTracker> retained =
       Caffeine.newBuilder()
           .maximumSize(MAX_IDLE)
           .expireAfterAccess(Duration.ofMinutes(10))
@@ -36,10 +36,5 @@ final class QuotaTrackers {
     return retained.get(
         new Key(principal.concurrencyKey(), principal.limits()),
         key -> referenced.get(key, _ -> new QuotaTracker(key.limits())));
-  }
-
-  /** Returns the number of trackers that are kept even if no connection refers to them. */
-  long retainedCount() {
-    return retained.estimatedSize();
   }
 }

@@ -14,9 +14,4 @@ import java.util.Optional;
  *     TLS between nodes
  */
 public record TlsFiles(
-    Path certificate, Path key, Optional<Path> clientAuthorities, Optional<Path> nodeAuthorities) {
-  /** Creates the files of a server without TLS between nodes. */
-  public TlsFiles(Path certificate, Path key, Optional<Path> clientAuthorities) {
-    this(certificate, key, clientAuthorities, Optional.empty());
-  }
-}
+    Path certificate, Path key, Optional<Path> clientAuthorities, Optional<Path> nodeAuthorities) {}

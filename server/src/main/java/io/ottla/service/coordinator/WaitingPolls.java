@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * Thread-safe.
  */
 public final class WaitingPolls {
-  private final Map<MemberKey, Waiter> waiters = new ConcurrentHashMap<>();
+  final Map<MemberKey, Waiter> waiters = new ConcurrentHashMap<>();
 
   /**
    * Registers a member's latest poll. Any previous poll is woken, so that it detects that it was
@@ -33,11 +33,6 @@ public final class WaitingPolls {
     if (waiter != null) {
       waiter.wake();
     }
-  }
-
-  /** Returns whether a member with this id has a waiting poll in any group. */
-  boolean isWaiting(String memberId) {
-    return waiters.keySet().stream().anyMatch(member -> member.memberId().equals(memberId));
   }
 
   void wakeAll() {

@@ -25,8 +25,8 @@ public final class ReadBufferPool {
   /** The unit in which the heap reserve is accounted. */
   static final int CHUNK_BYTES = 64 * 1024;
 
-  private final MemoryPool bufferMemory;
-  private final MemoryPool chunkMemory;
+  final MemoryPool bufferMemory;
+  final MemoryPool chunkMemory;
   private final ConcurrentLinkedDeque<ByteBuffer> idleBuffers = new ConcurrentLinkedDeque<>();
 
   /**
@@ -49,16 +49,6 @@ public final class ReadBufferPool {
   /** Creates an empty lease for one response. The caller must close it. */
   public BufferLease lease(Claimant claimant) {
     return new BufferLease(claimant);
-  }
-
-  /** Returns the number of buffers available for leasing. */
-  long freeBuffers() {
-    return (bufferMemory.limitBytes() - bufferMemory.reservedBytes()) / BUFFER_BYTES;
-  }
-
-  /** Returns the number of chunks available in the heap reserve. */
-  long freeChunks() {
-    return (chunkMemory.limitBytes() - chunkMemory.reservedBytes()) / CHUNK_BYTES;
   }
 
   /**

@@ -46,7 +46,7 @@ public final class WebhookClient {
    */
   private static final int SMALL_BODY_BYTES = 4096;
 
-  private static final Duration OPTIONAL_BODY_TIMEOUT = Duration.ofMillis(250);
+  static final Duration OPTIONAL_BODY_TIMEOUT = Duration.ofMillis(250);
 
   final EndpointPolicy policy;
   final IdleConnections idleConnections = new IdleConnections(System::nanoTime);
@@ -81,16 +81,7 @@ public final class WebhookClient {
     this(policy, clock, Duration.ofSeconds(20), OPTIONAL_BODY_TIMEOUT);
   }
 
-  /** Creates a client with the system clock, whose requests take at most {@code timeout} each. */
-  public WebhookClient(EndpointPolicy policy, Duration timeout) {
-    this(policy, timeout, OPTIONAL_BODY_TIMEOUT);
-  }
-
-  WebhookClient(EndpointPolicy policy, Duration timeout, Duration optionalBodyTimeout) {
-    this(policy, InstantSource.system(), timeout, optionalBodyTimeout);
-  }
-
-  private WebhookClient(
+  WebhookClient(
       EndpointPolicy policy, InstantSource clock, Duration timeout, Duration optionalBodyTimeout) {
     this.policy = policy;
     this.clock = clock;

@@ -20,8 +20,6 @@ import org.jspecify.annotations.Nullable;
  * replicated state. Valid only while the lock of the {@link QueueTable} is held.
  */
 public final class QueueView {
-  /** The maximum number of dead letter ranges that one query returns. */
-  public static final int MAX_DEAD_RANGES = 1000;
 
   /** A share grows without a signal when other queues shrink, so a full queue checks this often. */
   private static final long SHARE_CHECK_MS = 1000;
@@ -327,11 +325,6 @@ public final class QueueView {
   /** Returns waiting jobs among which is the one that has waited the longest, if any job waits. */
   public List<WaitingJobs> longestWaiting() {
     return WaitingJobs.find(this, logEndOffset);
-  }
-
-  /** Returns the first {@value #MAX_DEAD_RANGES} ranges of dead letters at or after an offset. */
-  public List<DeliveryRange> deadLettersFrom(long offset) {
-    return state.dead.within(offset, NEVER, MAX_DEAD_RANGES);
   }
 
   /** Returns the latest failure for each of the latest reasons, newest first. */

@@ -48,7 +48,7 @@ final class BatchSplitter {
   private static final int ENTRY_OVERHEAD_BYTES = 1024;
 
   /** The batches that have several parts or are corrupt, by checksum. */
-  private static final Cache<Integer, Entry> CACHE =
+  static final Cache<Integer, Entry> CACHE =
       Caffeine.newBuilder()
           .softValues()
           .maximumWeight(CACHE_BYTES)
@@ -64,7 +64,7 @@ final class BatchSplitter {
    * @param source identifies the batch, since a client can choose any checksum
    * @param corruption why the batch has no parts, or null
    */
-  private record Entry(ByteBuffer source, List<CachedPart> parts, @Nullable String corruption) {
+  record Entry(ByteBuffer source, List<CachedPart> parts, @Nullable String corruption) {
     int sizeBytes() {
       int partsBytes = parts.stream().mapToInt(CachedPart::sizeBytes).sum();
       return ENTRY_OVERHEAD_BYTES + source.remaining() + partsBytes;
@@ -74,11 +74,6 @@ final class BatchSplitter {
   private record CachedPart(long endDelta, int sizeBytes, SoftReference<Content> content) {}
 
   private BatchSplitter() {}
-
-  /** Empties the cache, so that a measurement does not depend on earlier batches. */
-  static void clearCache() {
-    CACHE.invalidateAll();
-  }
 
   /** Returns the part that is nearest to an offset, and blocks if that needs memory in use. */
   static Content partAt(RecordBatch batch, long offset) throws CorruptBatchException {

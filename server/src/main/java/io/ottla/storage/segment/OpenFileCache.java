@@ -35,7 +35,7 @@ public final class OpenFileCache {
   private final RemoteLogStore remoteStore;
 
   /** The handles whose file is open, least recently used first. */
-  private final LinkedHashSet<Handle> openHandles = new LinkedHashSet<>();
+  final LinkedHashSet<Handle> openHandles = new LinkedHashSet<>();
 
   /** Creates a cache for logs whose offloaded segments are not read. */
   public OpenFileCache(int maxOpen) {
@@ -53,11 +53,6 @@ public final class OpenFileCache {
 
   RemoteLogStore remoteStore() {
     return remoteStore;
-  }
-
-  /** Returns the number of files currently open. */
-  public synchronized int openCount() {
-    return openHandles.size();
   }
 
   /**

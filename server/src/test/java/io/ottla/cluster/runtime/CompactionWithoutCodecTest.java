@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.maintenance.TestMaintenance;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.cluster.serving.append.Event;
@@ -95,7 +96,7 @@ class CompactionWithoutCodecTest {
           .until(
               () -> {
                 // A group that has no leader right now is covered by the next sweep.
-                cluster.maintenance().compactor().sweep();
+                TestMaintenance.compactor(cluster.maintenance()).sweep();
                 return compactedByPartition(cluster);
               },
               results ->

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.maintenance.Compactor;
+import io.ottla.cluster.maintenance.TestMaintenance;
 import io.ottla.cluster.runtime.broker.Broker;
 import io.ottla.cluster.runtime.broker.BrokerSettings;
 import io.ottla.cluster.runtime.broker.BrokerState;
@@ -321,7 +322,7 @@ class CompactorTest {
   }
 
   private static Compactor compactor(TestDeployment deployment) {
-    return cluster(deployment).maintenance().compactor();
+    return TestMaintenance.compactor(cluster(deployment).maintenance());
   }
 
   private static Topic topic(Cluster cluster) {

@@ -73,7 +73,8 @@ class ClientCertificateAuthenticationTest {
             new TlsFiles(
                 certificate,
                 certificate.resolveSibling("server-key.pem"),
-                Optional.of(trustedCaFile)),
+                Optional.of(trustedCaFile),
+                Optional.empty()),
             ReloadListener.NONE);
     ClientCertificates certificates =
         new ClientCertificates(

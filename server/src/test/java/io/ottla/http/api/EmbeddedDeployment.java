@@ -10,6 +10,7 @@ import io.ottla.cluster.serving.listener.ServerAddress;
 import io.ottla.content.filter.Filter;
 import io.ottla.http.server.HttpServer;
 import io.ottla.http.server.TestHttpConfigs;
+import io.ottla.http.server.TestHttpServers;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
@@ -20,7 +21,7 @@ import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
 import io.ottla.service.webhook.EndpointPolicy;
-import io.ottla.service.webhook.WebhookClient;
+import io.ottla.service.webhook.TestWebhookClients;
 import io.ottla.storage.bucket.BucketSettings;
 import io.ottla.storage.bucket.ObjectStore;
 import io.ottla.storage.bucket.TestBucketSettings;
@@ -61,7 +62,7 @@ final class EmbeddedDeployment implements AutoCloseable {
   static Services startServices(
       Deployment deployment, InstantSource clock, Map<String, Filter> namedFilters) {
     var webhookClient =
-        new WebhookClient(new EndpointPolicy(true, List.of(), List.of()), HangTimeout.DURATION);
+        TestWebhookClients.of(new EndpointPolicy(true, List.of(), List.of()), HangTimeout.DURATION);
     return Services.of(deployment, clock, webhookClient, namedFilters, HangTimeout.DURATION);
   }
 
@@ -107,6 +108,12 @@ final class EmbeddedDeployment implements AutoCloseable {
         settings);
   }
 
+  /** Opens a deployment on the given disk, with the given settings. */
+  static EmbeddedDeployment open(Path dataDirectory, Disk disk, BrokerSettings settings)
+      throws IOException {
+    return open(dataDirectory, disk, DiskReserve.automatic(), TestHttpConfigs.loopback(), settings);
+  }
+
   /** Opens a deployment on the given disk, with an optional bucket. */
   static EmbeddedDeployment open(Path dataDirectory, Disk disk, Optional<BucketSettings> bucket)
       throws IOException {
@@ -149,7 +156,13 @@ final class EmbeddedDeployment implements AutoCloseable {
 
   /** Opens a deployment with the given clock. */
   static EmbeddedDeployment open(Path dataDirectory, InstantSource clock) throws IOException {
-    Deployment deployment = TestDeployment.open(clock, dataDirectory).deployment();
+    return open(dataDirectory, clock, TestDeployment.settings());
+  }
+
+  static EmbeddedDeployment open(Path dataDirectory, InstantSource clock, BrokerSettings settings)
+      throws IOException {
+    var config = TestDeployment.config(new SystemDisk(), clock, settings, dataDirectory);
+    Deployment deployment = Deployment.open(config, Optional::empty);
     return new EmbeddedDeployment(
         deployment, TestHttpConfigs.loopback(), startServices(deployment, clock, Map.of()));
   }
@@ -229,7 +242,7 @@ final class EmbeddedDeployment implements AutoCloseable {
 
   /** Returns the number of in-flight requests, including streams. */
   int inFlightRequests() {
-    return server.requestsInFlight();
+    return TestHttpServers.requestsInFlight(server);
   }
 
   Api api() {

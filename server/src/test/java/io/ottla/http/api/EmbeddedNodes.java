@@ -7,6 +7,7 @@ import io.ottla.cluster.node.membership.Build;
 import io.ottla.cluster.node.membership.DeploymentView;
 import io.ottla.cluster.node.membership.NodeConfig;
 import io.ottla.cluster.node.membership.Nodes;
+import io.ottla.cluster.node.membership.TestQuorums;
 import io.ottla.cluster.node.placement.BrokerName;
 import io.ottla.cluster.node.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.runtime.Deployment;
@@ -254,7 +255,7 @@ final class EmbeddedNodes implements AutoCloseable {
     await()
         .until(
             () -> {
-              nodes(controllerId()).quorum().transferLeadershipTo(node);
+              TestQuorums.transferLeadership(nodes(controllerId()).quorum(), node);
               return controllerId() == node;
             });
   }

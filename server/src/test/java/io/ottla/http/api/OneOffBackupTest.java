@@ -3,6 +3,7 @@ package io.ottla.http.api;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.cluster.maintenance.TestMaintenance;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.service.admin.TopicRequest;
@@ -142,7 +143,7 @@ class OneOffBackupTest {
             () -> {
               while (isWriting.get()) {
                 lastOffset.set(publish("table", lastOffset.get() + 1));
-                cluster().maintenance().compactor().sweep();
+                TestMaintenance.compactor(cluster().maintenance()).sweep();
               }
             },
             Thread::startVirtualThread);

@@ -68,7 +68,10 @@ class TlsTest {
 
   private TlsFiles tlsFiles() {
     return new TlsFiles(
-        certificate, certificate.resolveSibling("server-key.pem"), Optional.empty());
+        certificate,
+        certificate.resolveSibling("server-key.pem"),
+        Optional.empty(),
+        Optional.empty());
   }
 
   @AfterEach
@@ -187,13 +190,15 @@ class TlsTest {
     assertThatThrownBy(
             () ->
                 TlsIdentity.start(
-                    new TlsFiles(certificate, otherKey, Optional.empty()), ReloadListener.NONE))
+                    new TlsFiles(certificate, otherKey, Optional.empty(), Optional.empty()),
+                    ReloadListener.NONE))
         .hasMessageContaining("does not match the certificate of CN=server");
     Path missing = directory.resolve("missing.pem");
     assertThatThrownBy(
             () ->
                 TlsIdentity.start(
-                    new TlsFiles(missing, otherKey, Optional.empty()), ReloadListener.NONE))
+                    new TlsFiles(missing, otherKey, Optional.empty(), Optional.empty()),
+                    ReloadListener.NONE))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("missing.pem");
   }

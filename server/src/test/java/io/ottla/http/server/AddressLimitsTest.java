@@ -102,7 +102,7 @@ class AddressLimitsTest {
     HttpServer.ClientLimits limits =
         new HttpServer.ClientLimits(
             streams, connections, addressStreams, 1 << 20, HOUR, HOUR, HOUR);
-    return HttpServer.start(
+    return TestHttpServers.start(
         new HttpServer.Config(
             defaults.host(),
             0,
@@ -262,7 +262,10 @@ class AddressLimitsTest {
   private TlsIdentity serverIdentity() throws IOException {
     return TlsIdentity.start(
         new TlsFiles(
-            directory.resolve("server.pem"), directory.resolve("server-key.pem"), Optional.empty()),
+            directory.resolve("server.pem"),
+            directory.resolve("server-key.pem"),
+            Optional.empty(),
+            Optional.empty()),
         ReloadListener.NONE);
   }
 

@@ -58,7 +58,7 @@ class CrossSiteRequestsTest {
     var security =
         new HttpServer.Security(
             authenticators, Optional.empty(), Optional.empty(), origins, new AuditLog());
-    return HttpServer.start(
+    return TestHttpServers.start(
         TestHttpConfigs.of(security),
         new RouteTable(
             List.of(

@@ -49,7 +49,7 @@ class DeduplicationParametersTest {
   void noRouteIgnoresADeduplicationParameter() throws Exception {
     try (var deployment = new EmptyDeployment(directory)) {
       var server =
-          HttpServer.start(
+          TestHttpServers.start(
               TestHttpConfigs.loopback(),
               new RouteTable(deployment.routes()),
               SlowClientMonitor.start(

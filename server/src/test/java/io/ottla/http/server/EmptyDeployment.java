@@ -62,7 +62,7 @@ public final class EmptyDeployment implements AutoCloseable {
             List::of,
             Optional::empty,
             "")
-        .routes();
+        .routes;
   }
 
   @Override

@@ -107,6 +107,7 @@ class Http2Test {
             new TlsFiles(
                 directory.resolve("server.pem"),
                 directory.resolve("server-key.pem"),
+                Optional.empty(),
                 Optional.empty()),
             ReloadListener.NONE);
     context = RawHttp2.trusting(authority);
@@ -124,7 +125,7 @@ class Http2Test {
   private void start(
       AddressLimit connections, int maxConnections, AuthenticatorChain authenticators) {
     server =
-        HttpServer.start(
+        TestHttpServers.start(
             new HttpServer.Config(
                 "127.0.0.1",
                 0,
@@ -270,9 +271,9 @@ class Http2Test {
 
       http.send(cancel(1));
 
-      await().until(() -> server.requestsInFlight() == 1);
+      await().until(() -> TestHttpServers.requestsInFlight(server) == 1);
     }
-    await().until(() -> server.requestsInFlight() == 0);
+    await().until(() -> TestHttpServers.requestsInFlight(server) == 0);
   }
 
   @Test
@@ -362,14 +363,14 @@ class Http2Test {
       proxy.read(DATA, 1);
       proxy.send(getAsOwner(3));
       proxy.read(DATA, 3);
-      int before = server.connections();
+      int before = TestHttpServers.connections(server);
       while (silent.size() < 13) {
         silent.add(new AttackSocket(server.port()));
       }
-      await().until(() -> server.connections() == before + silent.size());
+      await().until(() -> TestHttpServers.connections(server) == before + silent.size());
 
       nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
-      await().until(() -> server.connections() < silent.size());
+      await().until(() -> TestHttpServers.connections(server) < silent.size());
 
       proxy.send(getAsOwner(5));
       assertThat(proxy.read(DATA, 5).text()).hasSize(1);
@@ -428,7 +429,7 @@ class Http2Test {
     while (silent.size() < count) {
       silent.add(new AttackSocket(server.port()));
     }
-    await().until(() -> server.connections() == count);
+    await().until(() -> TestHttpServers.connections(server) == count);
     return new RawHttp2(context, server.port());
   }
 
@@ -454,7 +455,7 @@ class Http2Test {
           .filteredOn(frame -> frame.type() == GOAWAY)
           .allMatch(frame -> frame.errorCode() == ENHANCE_YOUR_CALM);
     }
-    await().until(() -> server.requestsInFlight() == 0);
+    await().until(() -> TestHttpServers.requestsInFlight(server) == 0);
   }
 
   @Test
@@ -477,7 +478,7 @@ class Http2Test {
     }
     try (RawHttp2 http = connect()) {
       http.send(request(1, "POST", "/paused", END_HEADERS));
-      await().until(() -> server.requestsInFlight() == 1);
+      await().until(() -> TestHttpServers.requestsInFlight(server) == 1);
 
       http.send(frames.toByteArray());
 
@@ -544,7 +545,7 @@ class Http2Test {
     try (RawHttp2 http = connect()) {
       http.send(request(1, "POST", "/events", END_HEADERS));
 
-      await().until(() -> server.requestsInFlight() == 1);
+      await().until(() -> TestHttpServers.requestsInFlight(server) == 1);
       advanceUntilIdle();
 
       assertThat(http.read(DATA, 1).text())
@@ -568,7 +569,7 @@ class Http2Test {
         .until(
             () -> {
               nanoTime.addAndGet(HOUR.toNanos());
-              return server.requestsInFlight() == 0;
+              return TestHttpServers.requestsInFlight(server) == 0;
             });
   }
 }

@@ -80,7 +80,7 @@ class HttpConformanceTest {
   @BeforeAll
   static void start() {
     server =
-        HttpServer.start(
+        TestHttpServers.start(
             TestHttpConfigs.loopback(),
             new RouteTable(
                 List.of(

@@ -54,7 +54,7 @@ class HttpEdgeCasesTest {
           return Reply.json(200, new JsonBuffer(64).string(body));
         };
     server =
-        HttpServer.start(
+        TestHttpServers.start(
             TestHttpConfigs.loopback(),
             new RouteTable(
                 List.of(
@@ -528,7 +528,7 @@ class HttpEdgeCasesTest {
     // A request without a route is answered before its body is read, so it must not time out first.
     LongSupplier nanoTime = partialRequest.contains("nope") ? () -> 0 : System::nanoTime;
     HttpServer shortTimeoutServer =
-        HttpServer.start(
+        TestHttpServers.start(
             TestHttpConfigs.loopback(),
             new RouteTable(
                 List.of(
@@ -596,7 +596,7 @@ class HttpEdgeCasesTest {
 
   /** Starts a server without routes that checks the timeout very often. */
   private static HttpServer startWithRequestTimeout(Duration timeout) throws IOException {
-    return HttpServer.start(
+    return TestHttpServers.start(
         TestHttpConfigs.loopback(),
         new RouteTable(List.of()),
         SlowClientMonitor.start(
@@ -611,7 +611,7 @@ class HttpEdgeCasesTest {
     CountDownLatch release = new CountDownLatch(1);
     AtomicInteger started = new AtomicInteger();
     HttpServer stoppingServer =
-        HttpServer.start(
+        TestHttpServers.start(
             TestHttpConfigs.of("localhost"),
             new RouteTable(
                 List.of(

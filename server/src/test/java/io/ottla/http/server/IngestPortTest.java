@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
+import io.ottla.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class IngestPortTest {
   private static List<Route> routes;
   private static HttpServer server;
+  private static int ingestPort;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
@@ -33,9 +35,11 @@ class IngestPortTest {
               .map(route -> Route.of(route.method(), pathOf(route), _ -> Reply.noContent()))
               .toList();
     }
+    ingestPort = FreePorts.find(1).getFirst();
     server =
-        HttpServer.start(
-            TestHttpConfigs.loopback().withIngestPort(OptionalInt.of(0)), new RouteTable(routes));
+        TestHttpServers.start(
+            TestHttpConfigs.loopback().withIngestPort(OptionalInt.of(ingestPort)),
+            new RouteTable(routes));
   }
 
   @AfterAll
@@ -48,7 +52,7 @@ class IngestPortTest {
     for (Route route : routes) {
       String request = route.method() + " " + pathOf(route).replaceAll("[{}]", "");
 
-      assertThat(status(server.ingestPort().orElseThrow(), request))
+      assertThat(status(ingestPort, request))
           .as(request)
           .isEqualTo(request.matches("(POST|OPTIONS) /ingest/name") ? 204 : 404);
     }
@@ -62,7 +66,7 @@ class IngestPortTest {
     assumeTrue(NetworkInterface.getByInetAddress(ipv6) != null);
     String head = "POST /topic HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n";
 
-    try (Socket socket = new Socket(ipv6, server.ingestPort().orElseThrow())) {
+    try (Socket socket = new Socket(ipv6, ingestPort)) {
       socket.getOutputStream().write(head.getBytes(US_ASCII));
 
       assertThat(socket.getInputStream().readAllBytes())
@@ -80,7 +84,7 @@ class IngestPortTest {
         "http://localhost/topic?/ingest/"
       })
   void pathThatAProxyMayTakeForAnIncomingWebhookIsRejected(String target) throws IOException {
-    assertThat(status(server.ingestPort().orElseThrow(), "POST " + target)).isIn(400, 404);
+    assertThat(status(ingestPort, "POST " + target)).isIn(400, 404);
   }
 
   private static String pathOf(Route route) {

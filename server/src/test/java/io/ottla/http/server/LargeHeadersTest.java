@@ -20,7 +20,7 @@ class LargeHeadersTest {
 
   private final List<RawHttp> clients = new ArrayList<>();
   private final HttpServer server =
-      HttpServer.start(
+      TestHttpServers.start(
           new HttpServer.Config(
               "127.0.0.1",
               0,
@@ -92,7 +92,11 @@ class LargeHeadersTest {
 
     assertThat(response.status()).isEqualTo(204);
     assertThat(response.header("Connection")).isEqualTo("close");
-    await().until(() -> server.connections() == 0 && server.requestPool().reservedBytes() == 0);
+    await()
+        .until(
+            () ->
+                TestHttpServers.connections(server) == 0
+                    && server.requestPool().reservedBytes() == 0);
   }
 
   @Test

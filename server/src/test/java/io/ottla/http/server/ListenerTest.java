@@ -87,7 +87,7 @@ class ListenerTest {
 
   private static HttpServer start(int port, int maxConnections, Runnable onFailure) {
     Route route = Route.of("GET", "/", _ -> Reply.json(200, new JsonBuffer(8).raw("{}")));
-    return HttpServer.start(
+    return TestHttpServers.start(
         new HttpServer.Config(
             "127.0.0.1",
             port,

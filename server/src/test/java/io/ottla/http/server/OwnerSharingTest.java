@@ -114,7 +114,7 @@ class OwnerSharingTest {
             Optional.empty(),
             AllowedOrigins.of("127.0.0.1"),
             new AuditLog());
-    return HttpServer.start(
+    return TestHttpServers.start(
         new HttpServer.Config(
             "127.0.0.1",
             0,
@@ -146,7 +146,10 @@ class OwnerSharingTest {
       socket.close();
     }
     await()
-        .until(() -> server.requestsInFlight() == 0 && server.requestPool().reservedBytes() == 0);
+        .until(
+            () ->
+                TestHttpServers.requestsInFlight(server) == 0
+                    && server.requestPool().reservedBytes() == 0);
     server.stop();
   }
 
@@ -217,7 +220,8 @@ class OwnerSharingTest {
     }
 
     // A quarter of the pool holds two of them.
-    await().until(() -> largeResponses.get() == 12 && server.requestsInFlight() <= 2);
+    await()
+        .until(() -> largeResponses.get() == 12 && TestHttpServers.requestsInFlight(server) <= 2);
     Response response = connect().exchange(post("other", "/large", ""));
 
     assertThat(response.lengthBytes()).isGreaterThan(LARGE_BYTES);
@@ -311,7 +315,7 @@ class OwnerSharingTest {
 
     nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
 
-    await().until(() -> server.connections() <= MAX_CONNECTIONS / 4);
+    await().until(() -> TestHttpServers.connections(server) <= MAX_CONNECTIONS / 4);
     assertThat(connect().exchange(post("other", "/small", "")).status()).isEqualTo(204);
   }
 
@@ -332,7 +336,7 @@ class OwnerSharingTest {
     for (int i = 0; i < MAX_CONNECTIONS; i++) {
       assertThat(connect().exchange(post("user", "/read", "")).status()).isEqualTo(204);
     }
-    await().until(() -> server.requestsInFlight() == 0);
+    await().until(() -> TestHttpServers.requestsInFlight(server) == 0);
 
     nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
 
@@ -346,7 +350,7 @@ class OwnerSharingTest {
     for (int i = 1; i < MAX_CONNECTIONS; i++) {
       connect();
     }
-    await().until(() -> server.connections() == MAX_CONNECTIONS);
+    await().until(() -> TestHttpServers.connections(server) == MAX_CONNECTIONS);
 
     nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
 

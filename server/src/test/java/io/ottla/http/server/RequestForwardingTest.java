@@ -88,6 +88,7 @@ class RequestForwardingTest {
           new TlsFiles(
               directory.resolve("server.pem"),
               directory.resolve("server-key.pem"),
+              Optional.empty(),
               Optional.empty());
       tls = Optional.of(TlsIdentity.start(files, ReloadListener.NONE));
     }
@@ -107,7 +108,7 @@ class RequestForwardingTest {
     }
     for (Nodes node : nodes) {
       HttpServer server =
-          HttpServer.start(config(test.getDisplayName().contains("Limit")), routes(node));
+          TestHttpServers.start(config(test.getDisplayName().contains("Limit")), routes(node));
       server.enableForwarding(node);
       servers.add(server);
     }
@@ -278,8 +279,8 @@ class RequestForwardingTest {
       Awaitility.await()
           .until(
               () ->
-                  follower.requestsInFlight() == 0
-                      && servers.get(controllerId() - 1).connections()
+                  TestHttpServers.requestsInFlight(follower) == 0
+                      && TestHttpServers.connections(servers.get(controllerId() - 1))
                           == RequestForwarder.MAX_IDLE_UPSTREAMS);
       Awaitility.await().until(() -> follower.requestPool().reservedBytes() == 0);
     } finally {

@@ -49,7 +49,7 @@ class RequestTimeoutRaceTest {
     var timeouts =
         new SlowClientMonitor.HttpTimeouts(
             REQUEST_TIMEOUT, Duration.ofSeconds(30), Duration.ofMinutes(5), 1 << 20);
-    return HttpServer.start(
+    return TestHttpServers.start(
         TestHttpConfigs.loopback(),
         new RouteTable(List.of(publish)),
         SlowClientMonitor.start(timeouts, nanoTime::get, checkInterval));

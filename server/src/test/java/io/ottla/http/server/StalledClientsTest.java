@@ -77,7 +77,7 @@ class StalledClientsTest {
           return Reply.json(200, bodyOfSize(LARGE_BYTES));
         };
     Route large = Route.listing("/large", listing);
-    return HttpServer.start(
+    return TestHttpServers.start(
         TestHttpConfigs.loopback(),
         new RouteTable(List.of(endless, large)),
         SlowClientMonitor.start(
@@ -103,7 +103,7 @@ class StalledClientsTest {
     try (Socket stalled = sendGet(server)) {
       assertThat(stalled.getInputStream().read()).isEqualTo('H');
 
-      await().until(() -> server.requestsInFlight() == 0);
+      await().until(() -> TestHttpServers.requestsInFlight(server) == 0);
 
       assertThat(stalled.isConnected()).isTrue();
     } finally {
@@ -124,7 +124,7 @@ class StalledClientsTest {
 
       await()
           .pollInterval(Duration.ofMillis(1))
-          .until(() -> in.read(buffer) > 0 && server.requestsInFlight() <= 6);
+          .until(() -> in.read(buffer) > 0 && TestHttpServers.requestsInFlight(server) <= 6);
 
       assertThat(in.readNBytes(10 * LINE.length)).hasSize(10 * LINE.length);
     } finally {
@@ -144,7 +144,8 @@ class StalledClientsTest {
         stalled.add(sendGet(server, "/large"));
       }
       // Requests that wait for memory evict stalled clients until the remaining responses fit.
-      await().until(() -> largeResponses.get() == 6 && server.requestsInFlight() <= 2);
+      await()
+          .until(() -> largeResponses.get() == 6 && TestHttpServers.requestsInFlight(server) <= 2);
 
       try (Socket reader = sendGet(server, "/large")) {
         byte[] statusLine = reader.getInputStream().readNBytes(15);

@@ -90,7 +90,7 @@ class StartAndStopTest {
   void stopEndsStreamsAndRejectsIncompleteRequests() throws Exception {
     IdleStream idleStream = new IdleStream();
     HttpServer server =
-        HttpServer.start(
+        TestHttpServers.start(
             ANY_PORT,
             new RouteTable(
                 List.of(
@@ -100,11 +100,11 @@ class StartAndStopTest {
         RawHttp slow = new RawHttp(server.port())) {
       stream.send("GET /events" + VERSION_AND_HOST + "\r\n");
       slow.send("POST /events" + VERSION_AND_HOST + "Content-Length: 9\r\n\r\nab");
-      await().until(() -> server.requestsInFlight() == 2);
+      await().until(() -> TestHttpServers.requestsInFlight(server) == 2);
 
       server.stop();
 
-      assertThat(server.requestsInFlight()).isZero();
+      assertThat(TestHttpServers.requestsInFlight(server)).isZero();
       assertThat(idleStream.ended.getCount()).isZero();
       assertThat(stream.readUntilClosed().only().status()).isEqualTo(200);
       Response response = slow.readUntilClosed().only();
@@ -120,7 +120,7 @@ class StartAndStopTest {
         SlowClientMonitor.start(
             new SlowClientMonitor.HttpTimeouts(
                 Duration.ofHours(1), Duration.ofHours(1), Duration.ofHours(1), 1 << 20));
-    HttpServer server = HttpServer.start(ANY_PORT, new RouteTable(List.of()), slowClients);
+    HttpServer server = TestHttpServers.start(ANY_PORT, new RouteTable(List.of()), slowClients);
     try (RawHttp slow = new RawHttp(server.port())) {
       slow.send("POST /events" + VERSION_AND_HOST + "Content-Le");
       await().until(slowClients::hasUnansweredHeads);

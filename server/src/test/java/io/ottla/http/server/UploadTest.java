@@ -64,7 +64,7 @@ class UploadTest {
             .deduplicatesBy(
                 Deduplication.ID, Deduplication.IDEMPOTENCY_KEY, Deduplication.PRODUCER_SEQUENCE);
     server =
-        HttpServer.start(
+        TestHttpServers.start(
             TestHttpConfigs.loopback(),
             new RouteTable(List.of(route, Route.of("POST", "/whole", _ -> Reply.noContent()))),
             SlowClientMonitor.start(
@@ -364,7 +364,7 @@ class UploadTest {
       http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n") + "2\r\n0\n\r\n");
       await().until(() -> stream.count == 1);
       whole.send("POST /whole HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n");
-      await().until(() -> server.requestsInFlight() == 2);
+      await().until(() -> TestHttpServers.requestsInFlight(server) == 2);
 
       nanoTime.addAndGet(HOUR.toNanos() + 1);
       Exchange slow = whole.readUntilClosed();
@@ -384,7 +384,7 @@ class UploadTest {
       http.send(requestHead("/events?topic=none", "Content-Length: 9\r\n") + "1\n");
 
       assertThat(http.readUntilIdle().only().status()).isEqualTo(404);
-      await().until(() -> server.requestsInFlight() == 0);
+      await().until(() -> TestHttpServers.requestsInFlight(server) == 0);
     }
   }
 
@@ -533,7 +533,7 @@ class UploadTest {
           .contains("not_committed", "\"may_be_appended\":true", "\"count\":0,\"partitions\":{}");
       assertThat(exchange.closed()).isTrue();
     }
-    await().until(() -> server.requestsInFlight() == 0);
+    await().until(() -> TestHttpServers.requestsInFlight(server) == 0);
     assertThat(server.requestPool().reservedBytes()).isZero();
   }
 
@@ -552,7 +552,7 @@ class UploadTest {
       assertThat(exchange.only().body())
           .contains("request_timeout", "\"count\":2", "\"may_be_appended\":true");
     }
-    await().until(() -> server.requestsInFlight() == 0);
+    await().until(() -> TestHttpServers.requestsInFlight(server) == 0);
   }
 
   @Test

@@ -51,7 +51,7 @@ final class InMemoryRequests {
                 new SaslAuthenticateRequestData()
                     .setAuthBytes(("\0me\0" + password).getBytes(UTF_8))),
             serialize(key, version, body));
-    new KafkaConnection(transport, cluster.listenerBroker(), server.context()).run();
+    new KafkaConnection(transport, cluster.listenerBroker(), server.context).run();
     ByteBuffer responses = ByteBuffer.wrap(transport.writtenBytes());
     for (int i = 0; i < 2; i++) {
       responses.position(responses.getInt() + responses.position());

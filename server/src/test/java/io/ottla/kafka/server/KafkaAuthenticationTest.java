@@ -83,7 +83,10 @@ class KafkaAuthenticationTest {
     identity =
         TlsIdentity.start(
             new TlsFiles(
-                certificate, certificate.resolveSibling("server-key.pem"), Optional.of(trusted)),
+                certificate,
+                certificate.resolveSibling("server-key.pem"),
+                Optional.of(trusted),
+                Optional.empty()),
             ReloadListener.NONE);
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());

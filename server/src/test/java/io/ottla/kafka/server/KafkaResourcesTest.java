@@ -492,10 +492,10 @@ class KafkaResourcesTest {
   @Tag("merge")
   void floodFromOneAddressDoesNotBlockTheAcceptorForAnother() throws IOException {
     listen(1 << 20, 64);
-    while (server.context().connectionQuotas().slots().count() < 16) {
+    while (server.context.connectionQuotas().slots().count() < 16) {
       assertThat(tryRegister("192.0.2.1")).isTrue();
     }
-    var _ = server.context().connectionQuotas().checkConnections();
+    var _ = server.context.connectionQuotas().checkConnections();
 
     assertThat(tryRegister("192.0.2.1")).as("is refused instead of waiting").isFalse();
     assertThat(tryRegister("192.0.2.2")).as("waits, and evicts the oldest").isTrue();
@@ -504,8 +504,8 @@ class KafkaResourcesTest {
   /** Registers a connection that never sends anything, as the acceptor would. */
   private boolean tryRegister(String address) {
     var transport = new InMemoryTransportLayer(InetAddress.ofLiteral(address));
-    var connection = new KafkaConnection(transport, cluster.listenerBroker(), server.context());
-    return server.context().connectionQuotas().tryRegister(connection);
+    var connection = new KafkaConnection(transport, cluster.listenerBroker(), server.context);
+    return server.context.connectionQuotas().tryRegister(connection);
   }
 
   @Test

@@ -115,7 +115,7 @@ final class KafkaServerFixture implements AutoCloseable {
   }
 
   byte[] exchange(InMemoryTransportLayer transport) {
-    new KafkaConnection(transport, stubBroker(), server.context()).run();
+    new KafkaConnection(transport, stubBroker(), server.context).run();
     return transport.writtenBytes();
   }
 

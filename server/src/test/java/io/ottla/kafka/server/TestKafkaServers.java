@@ -13,8 +13,10 @@ import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.service.Services;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -48,7 +50,7 @@ public final class TestKafkaServers {
             new AuditLog());
     var shareSessions = new ShareSessions();
     List<Api<?>> apis =
-        ApiTable.standard(new AutoTopicCreation(autoCreateTopics), shareSessions).all().stream()
+        apisOf(ApiTable.standard(new AutoTopicCreation(autoCreateTopics), shareSessions)).stream()
             .filter(api -> !BUILT_IN_APIS.contains(api.key()))
             .<Api<?>>map(TestKafkaServers::withShapeCheck)
             .toList();
@@ -73,6 +75,13 @@ public final class TestKafkaServers {
 
   /** Returns all APIs that the server implements, in no particular order. */
   static Collection<Api<?>> allApis() {
-    return ApiTable.standard(NO_AUTO_CREATION, new ShareSessions()).all();
+    return apisOf(ApiTable.standard(NO_AUTO_CREATION, new ShareSessions()));
+  }
+
+  private static List<Api<?>> apisOf(ApiTable table) {
+    return Stream.of(ApiKeys.values())
+        .<Api<?>>map(key -> table.find(key.id))
+        .filter(Objects::nonNull)
+        .toList();
   }
 }

@@ -159,7 +159,7 @@ class FairShareTest {
             .isLessThanOrEqualTo(CAPACITY);
       }
       clients.forEach(client -> release(client, client.bytes));
-      assertThat(pool.accounts().ownerCount()).isZero();
+      assertThat(pool.accounts().accounts.keySet()).isEmpty();
       assertThat(evictions).isPositive();
     }
 

@@ -19,7 +19,7 @@ class QuotaTrackersTest {
     List<QuotaTracker> inUse =
         IntStream.range(0, QuotaTrackers.MAX_IDLE + 100).mapToObj(this::trackerOf).toList();
 
-    assertThat(trackers.retainedCount()).isLessThanOrEqualTo(QuotaTrackers.MAX_IDLE);
+    assertThat(trackers.retained.estimatedSize()).isLessThanOrEqualTo(QuotaTrackers.MAX_IDLE);
     for (int subject = 0; subject < inUse.size(); subject++) {
       assertThat(trackerOf(subject)).isSameAs(inUse.get(subject));
     }

@@ -53,7 +53,9 @@ class TlsIdentityTest {
     Path certificate = directory.resolve("server.pem");
     Path key = directory.resolve("server-key.pem");
     try (TlsIdentity identity =
-        TlsIdentity.load(new TlsFiles(certificate, key, Optional.empty()), ReloadListener.NONE)) {
+        TlsIdentity.load(
+            new TlsFiles(certificate, key, Optional.empty(), Optional.empty()),
+            ReloadListener.NONE)) {
       HostNames original = identity.names();
 
       overwrite(certificate, "no certificate");

@@ -436,12 +436,8 @@ class ConsumeTest {
   }
 
   private static boolean hasWaitingPoll(long consumerId) {
-    String memberId = Long.toString(consumerId);
-    return fixture
-        .coordinators
-        .runtimeFor(cluster(), "consumer-" + consumerId)
-        .polls()
-        .isWaiting(memberId);
+    return TestPolls.isWaiting(
+        fixture.coordinators.runtimeFor(cluster(), "consumer-" + consumerId).polls(), consumerId);
   }
 
   private FetchResult fetch(

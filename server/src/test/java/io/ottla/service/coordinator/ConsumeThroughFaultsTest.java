@@ -82,11 +82,9 @@ class ConsumeThroughFaultsTest {
       await()
           .until(
               () ->
-                  fixture
-                      .coordinators
-                      .runtimeFor(cluster(fixture), first.group())
-                      .polls()
-                      .isWaiting(Long.toString(consumerId)));
+                  TestPolls.isWaiting(
+                      fixture.coordinators.runtimeFor(cluster(fixture), first.group()).polls(),
+                      consumerId));
 
       new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH);
       for (int partition = 0; partition < 3; partition++) {

@@ -315,7 +315,7 @@ class ConsumerLifecycleTest {
   }
 
   private boolean hasPendingPoll(long id) {
-    return fixture.coordinators.runtimeFor(cluster(), group).polls().isWaiting(Long.toString(id));
+    return TestPolls.isWaiting(fixture.coordinators.runtimeFor(cluster(), group).polls(), id);
   }
 
   private static ServingCluster cluster() {

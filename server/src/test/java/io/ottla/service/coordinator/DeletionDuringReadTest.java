@@ -87,7 +87,7 @@ class DeletionDuringReadTest {
     private void awaitPollWaiting() {
       var cluster = fixture.deployment.deployment().clusters().getFirst();
       var polls = fixture.coordinators.runtimeFor(cluster, "consumer-" + consumerId).polls();
-      await().until(() -> polls.isWaiting(Long.toString(consumerId)));
+      await().until(() -> TestPolls.isWaiting(polls, consumerId));
     }
 
     /** Asserts that all reads fail with the given code, instead of waiting. */

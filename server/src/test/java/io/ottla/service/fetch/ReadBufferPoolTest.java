@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.platform.memory.Claimant;
+import io.ottla.platform.memory.MemoryPool;
 import io.ottla.storage.segment.ReadTarget;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -58,7 +59,8 @@ class ReadBufferPoolTest {
 
     assertThat(large.grow(4 << 20, 0)).isTrue();
     assertThat(large.allocate(4 << 20).capacity()).isEqualTo(4 << 20);
-    assertThat(pool.freeBuffers()).isEqualTo(MAX_BUFFERS - 4);
+    assertThat(freeBytes(pool.bufferMemory) / ReadBufferPool.BUFFER_BYTES)
+        .isEqualTo(MAX_BUFFERS - 4);
     for (int i = 0; i < 4; i++) {
       assertThat(small.grow(1, 0)).isTrue();
     }
@@ -66,12 +68,16 @@ class ReadBufferPoolTest {
 
     large.close();
     large.close();
-    assertThat(pool.freeBuffers()).isEqualTo(4);
+    assertThat(freeBytes(pool.bufferMemory) / ReadBufferPool.BUFFER_BYTES).isEqualTo(4);
     assertThat(small.grow(1, 0)).isTrue();
     assertThat(small.growFromReserve(4 << 20)).isTrue();
     assertThat(small.growFromReserve(1)).isFalse();
     small.close();
-    assertThat(pool.freeChunks()).isEqualTo(64);
-    assertThat(pool.freeBuffers()).isEqualTo(MAX_BUFFERS);
+    assertThat(freeBytes(pool.chunkMemory) / ReadBufferPool.CHUNK_BYTES).isEqualTo(64);
+    assertThat(freeBytes(pool.bufferMemory) / ReadBufferPool.BUFFER_BYTES).isEqualTo(MAX_BUFFERS);
+  }
+
+  private static long freeBytes(MemoryPool memory) {
+    return memory.limitBytes() - memory.reservedBytes();
   }
 }

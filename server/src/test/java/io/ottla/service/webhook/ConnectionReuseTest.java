@@ -38,7 +38,7 @@ class ConnectionReuseTest {
   private final EndpointPolicy policy =
       new EndpointPolicy(true, List.of(), List.of("open.example"), _ -> resolved);
   private final WebhookClient client =
-      new WebhookClient(policy, HangTimeout.DURATION, HangTimeout.DURATION);
+      TestWebhookClients.of(policy, HangTimeout.DURATION, HangTimeout.DURATION);
   private final ScriptedEndpoint endpoint = new ScriptedEndpoint(ServerSocketFactory.getDefault());
   private final Webhook webhook = new Webhook("http://shop.example:" + endpoint.port(), SECRETS, 0);
 
@@ -113,7 +113,7 @@ class ConnectionReuseTest {
 
   @Test
   void bodyThatNeverEndsIsAbandoned() {
-    var noWait = new WebhookClient(policy, HangTimeout.DURATION, Duration.ZERO);
+    var noWait = TestWebhookClients.of(policy, HangTimeout.DURATION, Duration.ZERO);
     endpoint.respond("HTTP/1.1 200 OK|Content-Length: 9||part");
 
     assertThat(noWait.post(webhook, WebhookMessage.test()).attempt().status()).isEqualTo(200);

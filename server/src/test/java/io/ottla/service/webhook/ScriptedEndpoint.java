@@ -51,7 +51,10 @@ final class ScriptedEndpoint implements AutoCloseable {
   static SSLContext serverContext(Path directory) throws IOException {
     var files =
         new TlsFiles(
-            directory.resolve("server.pem"), directory.resolve("server-key.pem"), Optional.empty());
+            directory.resolve("server.pem"),
+            directory.resolve("server-key.pem"),
+            Optional.empty(),
+            Optional.empty());
     try (TlsIdentity identity = TlsIdentity.start(files, ReloadListener.NONE)) {
       return identity.context();
     }

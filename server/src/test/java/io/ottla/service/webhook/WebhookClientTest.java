@@ -108,7 +108,7 @@ class WebhookClientTest {
   @ValueSource(ints = {1, 30 << 20})
   void timesOutWhenEndpointNeitherReadsNorResponds(int bodyBytes) throws IOException {
     try (ServerSocket unresponsiveServer = new ServerSocket(0, 1, LOOPBACK)) {
-      var client = new WebhookClient(LOOPBACK_POLICY, Duration.ofMillis(200));
+      var client = TestWebhookClients.of(LOOPBACK_POLICY, Duration.ofMillis(200));
 
       assertThat(
               post(client, "http://shop.example:" + unresponsiveServer.getLocalPort(), bodyBytes)
@@ -250,7 +250,8 @@ class WebhookClientTest {
     String text = ("HTTP/1.1 400 Bad|" + response).replace("|", "\r\n").replace("*", longest);
     try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
       serveResponse(server, text);
-      var client = new WebhookClient(LOOPBACK_POLICY, HangTimeout.DURATION, HangTimeout.DURATION);
+      var client =
+          TestWebhookClients.of(LOOPBACK_POLICY, HangTimeout.DURATION, HangTimeout.DURATION);
       var webhook = new Webhook("http://shop.example:" + server.getLocalPort(), SECRETS, 0);
 
       Exchange exchange = client.post(webhook, WebhookMessage.test());

@@ -30,7 +30,7 @@ class WebhookProxyTest {
 
   private final ScriptedEndpoint proxy = new ScriptedEndpoint(ServerSocketFactory.getDefault());
   private final WebhookClient client =
-      new WebhookClient(
+      TestWebhookClients.of(
           new EndpointPolicy(true, List.of("shop.example"), List.of(), WebhookProxyTest::resolve)
               .withProxy(
                   Optional.of(

@@ -433,7 +433,7 @@ public final class QueueModel implements Runnable {
         throw new UncheckedIOException(e);
       }
     }
-    for (DeliveryRange range : inspect(state -> state.deadLettersFrom(0))) {
+    for (DeliveryRange range : inspect(TestQueueViews::deadLetters)) {
       for (EventState event : eventsIn(range)) {
         check(
             event.isRejected || event.deliveries >= rules.retry().maxDeliveries(),

@@ -235,7 +235,7 @@ class QueueStateTest {
       worker.ack(new Ack(AckType.REJECT, lease, offset, offset + 1L, 0, "x".repeat(196) + offset));
     }
 
-    List<DeliveryRange> dead = worker.inspect(view -> view.deadLettersFrom(0));
+    List<DeliveryRange> dead = worker.inspect(TestQueueViews::deadLetters);
     assertThat(worker.counts().dead()).isEqualTo(2000);
     assertThat(dead.getFirst().reason()).isEmpty();
     assertThat(dead.getLast().reason()).endsWith("1999");
@@ -286,7 +286,7 @@ class QueueStateTest {
     QueueCounts counts = worker.counts();
     assertThat(counts.accepted()).isEqualTo(3000);
     assertThat(counts.dropped()).isPositive().isEqualTo(3000 - counts.dead());
-    assertThat(worker.inspect(view -> view.deadLettersFrom(0)).getFirst().first())
+    assertThat(worker.inspect(TestQueueViews::deadLetters).getFirst().first())
         .isEqualTo(2 * counts.dropped());
   }
 

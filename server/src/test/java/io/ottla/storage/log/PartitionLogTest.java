@@ -14,6 +14,7 @@ import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
+import io.ottla.storage.segment.TestOpenFiles;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -318,9 +319,9 @@ class PartitionLogTest {
 
       assertThat(Logs.readAll(log, 10)).hasSize(40);
 
-      assertThat(openFiles.openCount()).isLessThanOrEqualTo(2);
+      assertThat(TestOpenFiles.openCount(openFiles)).isLessThanOrEqualTo(2);
     }
-    assertThat(openFiles.openCount()).isZero();
+    assertThat(TestOpenFiles.openCount(openFiles)).isZero();
   }
 
   private PartitionLog createLog(LogConfig config) throws IOException {

@@ -89,7 +89,7 @@ public final class BatchFuzzTargets {
 
   /** Readers get rejected batches too, as they would from a backup. */
   private static boolean validateAndDecode(byte[] input) throws CorruptBatchException {
-    BatchSplitter.clearCache(); // The growth of its tables would count for a single input.
+    BatchSplitter.CACHE.invalidateAll(); // The growth of its tables would count for a single input.
     ByteBuffer bytes =
         input.length < BatchFormat.HEADER_BYTES ? ByteBuffer.wrap(input) : repair(input);
     var _ = BatchValidator.validate(bytes, COMPACTED);

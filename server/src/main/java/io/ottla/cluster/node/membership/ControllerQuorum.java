@@ -54,7 +54,7 @@ public final class ControllerQuorum {
   private final NodeConfig config;
   private final NodeRpc rpc;
   private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
-  private final DeploymentGroup group;
+  final DeploymentGroup group;
   private final DeploymentViewCache viewCache;
   private final ViewFreshness freshness = new ViewFreshness(System::nanoTime);
   private final NodeLinks links;
@@ -313,7 +313,7 @@ public final class ControllerQuorum {
     }
   }
 
-  private List<BrokerAssignment> voters(DeploymentView view) {
+  List<BrokerAssignment> voters(DeploymentView view) {
     return view.topology().assignmentsOf(BrokerName.VOTERS, ClusterLayout.CELL_BROKERS);
   }
 
@@ -438,14 +438,6 @@ public final class ControllerQuorum {
                 .stream()
                 .mapToInt(NodeStatus::id);
     return candidates.filter(node -> node != members.id()).findAny();
-  }
-
-  /** Transfers controller leadership to the given node, if this node is the controller. */
-  public void transferLeadershipTo(int node) {
-    List<Integer> voters = voters(view()).stream().map(BrokerAssignment::node).toList();
-    if (voters.contains(node)) {
-      group.transferLeadershipTo(voters.indexOf(node) + 1);
-    }
   }
 
   /**

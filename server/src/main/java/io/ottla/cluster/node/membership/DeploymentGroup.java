@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeploymentGroup implements AutoCloseable {
 
-  private static final int GROUP = 0;
+  static final int GROUP = 0;
 
   private final ClusterNetwork network;
   private final Runnable onChange;
@@ -46,7 +46,7 @@ final class DeploymentGroup implements AutoCloseable {
   /**
    * The local replica, or null if it is not started. Written while synchronized on {@code this}.
    */
-  private volatile @Nullable RaftBroker broker;
+  volatile @Nullable RaftBroker broker;
 
   private boolean closed;
 
@@ -272,14 +272,6 @@ final class DeploymentGroup implements AutoCloseable {
     RaftBroker current = broker;
     if (current != null) {
       current.transferAllLeaderships();
-    }
-  }
-
-  /** Transfers leadership to the given voter. */
-  void transferLeadershipTo(int voterId) {
-    RaftBroker current = broker;
-    if (current != null) {
-      current.transferLeadership(GROUP, voterId);
     }
   }
 

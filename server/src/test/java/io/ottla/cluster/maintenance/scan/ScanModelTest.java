@@ -8,6 +8,7 @@ import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueState;
 import io.ottla.state.queue.Scan;
 import io.ottla.state.queue.ScanRules;
+import io.ottla.state.queue.TestQueueViews;
 import io.ottla.testkit.Seeds;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -221,7 +222,7 @@ class ScanModelTest {
     }
 
     private void redrive(ModelQueue queue) throws IOException {
-      var dead = partition.query(queue.id, view -> view.deadLettersFrom(0));
+      var dead = partition.query(queue.id, TestQueueViews::deadLetters);
       for (long offset : ScannedPartition.offsetsOf(dead)) {
         if (partition.ack(queue.id, AckType.REDRIVE, offset)) {
           queue.redriven.add(offset);
