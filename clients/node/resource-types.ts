@@ -40,14 +40,12 @@ export interface Topic extends Required<Omit<TopicSettings, 'replication_factor'
 export interface Erasure {
   id: string;
   topic: string;
-  /** Once it is `completed`, no read returns the events. */
-  state: 'running' | 'completed';
+  /** Once it is `completed`, no read returns the events. It ends as `partial` if keys remain in an encoding that it could not match. */
+  state: 'running' | 'completed' | 'partial';
   requested_at: string;
   completed_at: string | null;
   key_count: number;
   erased_events: number;
-  /** Whether events remain whose keys have another schema, or none. They could not match, and may be the same keys. */
-  has_other_key_encodings: boolean;
   cancelled_jobs: number;
   /** The number of offsets that it has yet to examine. Null if a leader does not respond. */
   remaining_offsets: number | null;

@@ -117,11 +117,17 @@ export class Topics extends Resources<Topic, TopicSettings, TopicSettings> {
     return this.transport.send(request, this.transport.call(options));
   }
 
-  /** Resolves when an erasure is completed. `timeoutMs` applies to each request for its status, so use a signal to limit the wait. */
+  /**
+   * Resolves when an erasure is completed, and rejects with `erasure_partial` if it ends as partial. `timeoutMs` applies to each request
+   * for its status, so use a signal to limit the wait.
+   */
   async waitForErasure(name: string, id: string, options?: CallOptions): Promise<Erasure> {
     for (let polls = 0; ; polls++) {
       const erasure = await this.describeErasure(name, id, options);
       if (erasure.state === 'completed') return erasure;
+      if (erasure.state === 'partial') {
+        throw new OttlaError({ code: 'erasure_partial', detail: 'Events remain whose keys have another encoding, and may be the same keys.' });
+      }
       await sleep(backoffMs(polls), { deadline: new Deadline(), signal: options?.signal });
     }
   }

@@ -732,6 +732,11 @@ describe('keys', () => {
     assert.deepEqual(requests.map(({ query }) => query.get('cursor')), [null, 'c0', 'c1', 'c2']);
   });
 
+  it('a wait for a partial erasure fails', async (t) => {
+    const { ottla } = await startStub(t, (_, n) => json({ erased_events: 0, state: ['running', 'partial', 'completed'][n] }));
+    await assert.rejects(ottla.topics.waitForErasure('t', 'e'), { code: 'erasure_partial' });
+  });
+
   it('a missing or ambiguous key selects nothing', async (t) => {
     const { ottla, requests } = await startStub(t, () => problem(400, 'invalid_request', false));
 

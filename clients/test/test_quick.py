@@ -94,6 +94,9 @@ class KeyTest(StubTest):
         self.assertEqual(self.ottla.topics.wait_for_erasure("t", "e")["state"], "completed")
         self.server.respond = lambda request: running
         self.assertRaises(TimeoutError, self.ottla.topics.wait_for_erasure, "t", "e", timeout=0)
+        self.server.respond = lambda request: running | {"state": "partial"}
+        with self.assert_fails(code="erasure_partial"):
+            self.ottla.topics.wait_for_erasure("t", "e", timeout=60)
 
 
 class RetryTest(StubTest):

@@ -10,6 +10,7 @@ class OttlaError(Exception):
     - `tls_failed`: the TLS handshake failed.
     - `bad_response`: the response did not come from the Ottla API, for example an error page of a proxy.
     - `token_failed`: the function that supplies the token failed.
+    - `erasure_partial`: an erasure has left keys in an encoding that it could not match.
 
     Stability: stable.
     """

@@ -119,10 +119,13 @@ class AsyncTopics(AsyncResources[models.Topic]):
         """Returns the status of an erasure once it is completed. The client's timeout applies to each request for the status.
 
         Raises:
+            OttlaError: `erasure_partial`, if it ends as partial.
             TimeoutError: If it is not completed after `timeout` seconds. The erasure continues.
         """
         async with asyncio.timeout(timeout):
             while (erasure := await self.describe_erasure(name, id))["state"] != "completed":
+                if erasure["state"] == "partial":
+                    raise OttlaError("erasure_partial", "Events remain whose keys have another encoding, and may be the same keys.")
                 await asyncio.sleep(_ERASURE_POLL_SECONDS)
             return erasure
 

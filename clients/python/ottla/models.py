@@ -64,13 +64,12 @@ class Erasure(TypedDict):
 
     id: str
     topic: str
-    #: Once it is `completed`, no read returns the events.
-    state: Literal["running", "completed"]
+    #: Once it is `completed`, no read returns the events. It ends as `partial` if keys remain in an encoding that it could not match.
+    state: Literal["running", "completed", "partial"]
     requested_at: str
     completed_at: str | None
     key_count: int
     erased_events: int
-    has_other_key_encodings: bool
     cancelled_jobs: int
     #: The number of offsets that it has yet to examine. None if a leader does not respond.
     remaining_offsets: int | None

@@ -305,7 +305,6 @@ var LimitList;
 
 /**
  * @typedef {{id: string, state: string, requested_at: string, key_count: number, erased_events: number, cancelled_jobs: number,
- *   has_other_key_encodings: boolean,
  *   remaining_offsets: ?number, waiting: !Array<{partition: number, reason: string}>}}
  */
 var ErasureDocument;

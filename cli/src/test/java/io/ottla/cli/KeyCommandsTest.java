@@ -19,7 +19,7 @@ class KeyCommandsTest {
   private static final String WAITING =
       """
       {"id":"e","topic":"t","state":"running","requested_at":"2026-01-01T00:00:00Z","completed_at":null,\
-      "key_count":1,"erased_events":2,"cancelled_jobs":0,"remaining_offsets":7,"has_other_key_encodings":true,\
+      "key_count":1,"erased_events":2,"cancelled_jobs":0,"remaining_offsets":7,\
       "waiting":[{"partition":1,"reason":"open_transaction"}]}\
       """;
   private static final String READ =
@@ -71,9 +71,21 @@ class KeyCommandsTest {
         .isEqualTo("{\"keys_base64\":[\"aw==\"],\"force\":true}");
     assertThat(result.err())
         .contains(
-            "2 events erased, 7 offsets to examine; waiting in partition 1 (open_transaction)",
-            "erasure e could not match");
+            "2 events erased, 7 offsets to examine; waiting in partition 1 (open_transaction)");
     assertThat(result.out()).contains("\"state\":\"completed\"");
+    assertThat(result.exitCode()).isZero();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"topic erase t k", "topic erasures t e --wait"})
+  void waitForAPartialErasureFails(String command) {
+    shell.server.stub("POST /topic/t/erasures", 202, WAITING);
+    shell.server.stub("GET /topic/t/erasures/e", 200, WAITING.replace("running", "partial"));
+
+    Result result = shell.run(command.split(" "));
+
+    assertThat(result.exitCode()).isEqualTo(1);
+    assertThat(result.err()).contains("erasure e is partial");
   }
 
   @Test

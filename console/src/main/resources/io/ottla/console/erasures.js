@@ -18,7 +18,7 @@ const REASONS = {
 };
 
 const OTHER_ENCODINGS =
-  'An erasure could not match events whose keys have another schema, or none. They may be the same keys: erase each stored form in Base64.';
+  'An erasure is partial: events remain whose keys have another encoding. They may be the same keys: erase each stored form in Base64.';
 
 const COLUMNS = [
   {
@@ -43,9 +43,8 @@ const COLUMNS = [
 
 /** @param {{erasure: !ErasureDocument}} properties */
 function StateBadge({ erasure }) {
-  if (erasure.state === 'completed') {
-    const isPartial = erasure.has_other_key_encodings;
-    return h(Badge, isPartial ? { tone: 'warning', text: 'Other encodings remain' } : { tone: 'good', text: 'Completed' });
+  if (erasure.state !== 'running') {
+    return h(Badge, erasure.state === 'completed' ? { tone: 'good', text: 'Completed' } : { tone: 'warning', text: 'Partial' });
   }
   return h(Badge, erasure.waiting.length > 0 ? { tone: 'warning', text: 'Waiting' } : { tone: 'active', text: 'Running' });
 }
@@ -71,7 +70,7 @@ export function Erasures({ cluster, topic }) {
       ),
       h(Loaded, { live }, ({ erasures }) => [
         waitsOf(erasures).map((text) => h(Notice, { key: text, tone: 'warning' }, text)),
-        erasures.some((erasure) => erasure.has_other_key_encodings) && h(Notice, { tone: 'warning' }, OTHER_ENCODINGS),
+        erasures.some((erasure) => erasure.state === 'partial') && h(Notice, { tone: 'warning' }, OTHER_ENCODINGS),
         h(Table, {
           label: 'Erasures',
           columns: COLUMNS,

@@ -85,7 +85,7 @@ final class ErasureCommands {
         erasure = await(erasures, erasure, console());
       }
       print(erasure.json(), table(List.of(erasure)));
-      warnOfOtherEncodings(erasure, console());
+      failIfPartial(erasure);
       if (erasure.isCompleted() && erasure.erasedEvents() == 0) {
         console().printMessage("ottla: this erasure found no event with these keys");
       }
@@ -162,24 +162,23 @@ final class ErasureCommands {
         Erasure current = erasures.describe(name, id);
         Erasure erasure = shouldWait ? await(erasures, current, console()) : current;
         print(erasure.json(), table(List.of(erasure)));
-        warnOfOtherEncodings(erasure, console());
+        failIfPartial(erasure);
       } else if (shouldWait) {
         throw CommandFailure.usage("--wait requires the id of an erasure");
       } else {
         List<Erasure> all = erasures.list(name);
         print(jsonList("erasures", all, Erasure::json), table(all));
-        all.forEach(erasure -> warnOfOtherEncodings(erasure, console()));
       }
     }
   }
 
-  /** Blocks until an erasure is completed, and reports each change of its progress. */
+  /** Blocks until an erasure has ended, and reports each change of its progress. */
   private static Erasure await(Erasures erasures, Erasure first, Console console) {
     Retrier retrier = Retrier.withDefaultTimeout(console);
     Erasure erasure = first;
     String reported = "";
     try {
-      for (int polls = 1; !erasure.isCompleted(); polls++) {
+      for (int polls = 1; !erasure.isCompleted() && !erasure.isPartial(); polls++) {
         String progress = progressOf(erasure);
         if (!progress.equals(reported)) {
           console.printMessage(progress);
@@ -195,12 +194,12 @@ final class ErasureCommands {
     }
   }
 
-  private static void warnOfOtherEncodings(Erasure erasure, Console console) {
-    if (erasure.hasOtherKeyEncodings()) {
-      console.printMessage(
-          "ottla: erasure "
+  private static void failIfPartial(Erasure erasure) {
+    if (erasure.isPartial()) {
+      throw CommandFailure.failed(
+          "erasure "
               + erasure.id()
-              + " could not match events whose keys have another schema, or none."
+              + " is partial: events remain whose keys have another encoding."
               + " They may be the same keys: erase each stored form with --base64");
     }
   }

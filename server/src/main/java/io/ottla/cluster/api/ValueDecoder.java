@@ -13,6 +13,7 @@ import io.ottla.state.schema.SchemaRegistry;
 import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +38,12 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  */
 public final class ValueDecoder {
+  /** The encoding of a key that is {@linkplain TextKeys#isPlain plain} UTF-8. */
+  public static final int TEXT_KEY = 0;
+
+  /** The encoding of any other key without a registered id, such as one of another registry. */
+  public static final int BINARY_KEY = -1;
+
   private static final long MAX_PARSED_BYTES = 32L << 20;
 
   /** Larger keys and values are unlikely to have a small result, and need many objects. */
@@ -73,10 +80,17 @@ public final class ValueDecoder {
     return schemaIdOf(value) != 0;
   }
 
-  /** Returns the registered id with which a key or value starts, or 0 if it has none. */
-  public static int registeredIdOf(SchemaRegistry registry, ByteBuffer stored) {
-    int id = schemaIdOf(stored);
-    return id != 0 && registry.schema(id).isPresent() ? id : 0;
+  /**
+   * Returns the encoding of a key: the registered id with which it starts, or else {@link
+   * #TEXT_KEY} or {@link #BINARY_KEY}.
+   */
+  public static int encodingOf(SchemaRegistry registry, ByteBuffer key) {
+    int id = schemaIdOf(key);
+    if (id != 0 && registry.schema(id).isPresent()) {
+      return id;
+    }
+    String text = StandardCharsets.UTF_8.decode(key.duplicate()).toString();
+    return TextKeys.isPlain(text) && text.indexOf('\uFFFD') < 0 ? TEXT_KEY : BINARY_KEY;
   }
 
   /** Returns whether the key or the value {@link #isFramed}. */

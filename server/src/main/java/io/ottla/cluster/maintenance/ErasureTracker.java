@@ -103,11 +103,12 @@ final class ErasureTracker {
         return;
       }
       LOG.info(
-          "erasure by key completed: id={} topic={} keys={} erasedEvents={}",
+          "erasure by key completed: id={} topic={} keys={} erasedEvents={} isPartial={}",
           erasure.id(),
           erasure.topic(),
           erasure.keys().size(),
-          status.erasedEvents());
+          status.erasedEvents(),
+          status.hasOtherKeyEncodings());
     }
   }
 

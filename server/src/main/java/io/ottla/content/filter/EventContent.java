@@ -1,7 +1,9 @@
 package io.ottla.content.filter;
 
 import io.ottla.content.schema.WireFormat;
+import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecodedValue;
+import io.ottla.storage.record.Varint;
 import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
@@ -102,6 +104,27 @@ public final class EventContent {
       isKeyParsed = true;
     }
     return key;
+  }
+
+  /**
+   * Returns the Avro string after the schema id of a key that is not decoded, for example because
+   * the id is another registry's. Only a read by key uses it, and no filter or grant.
+   */
+  Optional<Object> undecodedKeyText() {
+    ByteBuffer stored = record.key();
+    if (stored == null
+        || record.decodedKey() instanceof DecodedValue.AsJson
+        || WireFormat.schemaId(stored).orElse(0) <= 0) {
+      return Optional.empty();
+    }
+    ByteBuffer text = WireFormat.payload(stored);
+    try {
+      return Varint.read(text) == text.remaining()
+          ? Optional.of(CelValues.ofBytes(text))
+          : Optional.empty();
+    } catch (CorruptBatchException e) {
+      return Optional.empty();
+    }
   }
 
   /** Returns the last header of each name, like Kafka's {@code Headers.lastHeader}. */

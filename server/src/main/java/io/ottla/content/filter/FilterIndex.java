@@ -141,6 +141,9 @@ public final class FilterIndex<T> {
             byValue.values().forEach(candidates::addAll);
             return;
           }
+          if (path.variable().equals(FieldPath.KEY)) {
+            event.undecodedKeyText().map(byValue::get).ifPresent(candidates::addAll);
+          }
           Optional<Object> field = path.select(variable.get());
           Set<T> reporters = field.isEmpty() ? reportersByField.get(path) : null;
           if (reporters != null) {

@@ -2,7 +2,6 @@ package io.ottla.content.filter;
 
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.schema.WireFormat;
-import io.ottla.storage.record.DecodedValue;
 import io.ottla.storage.record.StoredRecord;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -75,11 +74,15 @@ public record ReadFilter(
    * decodes to.
    */
   public boolean matchesKey(StoredRecord record) {
+    ByteBuffer stored = record.key();
     return key.isEmpty()
-        || key.get().equals(record.key())
-        || (record.decodedKey() instanceof DecodedValue.AsJson
-            && keyText().isPresent()
-            && keyText().equals(new EventContent("", record).key().map(SizedValue::value)));
+        || key.get().equals(stored)
+        || (stored != null && WireFormat.schemaId(stored).isPresent() && keyText().isPresent() && keyText().equals(textOf(record)));
+  }
+
+  private static Optional<Object> textOf(StoredRecord record) {
+    var event = new EventContent("", record);
+    return event.undecodedKeyText().or(() -> event.key().map(SizedValue::value));
   }
 
   /** Returns whether there is nothing to evaluate. */

@@ -52,7 +52,6 @@ public final class ErasureRoutes {
       Optional<Instant> completedAt,
       int keyCount,
       long erasedEvents,
-      boolean hasOtherKeyEncodings,
       long cancelledJobs,
       OptionalLong remainingOffsets,
       List<DelayJson> waiting) {
@@ -61,12 +60,11 @@ public final class ErasureRoutes {
       return new ErasureJson(
           erasure.id(),
           erasure.topic(),
-          erasure.isRunning() ? "running" : "completed",
+          erasure.isRunning() ? "running" : status.hasOtherKeyEncodings() ? "partial" : "completed",
           Instant.ofEpochMilli(erasure.requestedAtMs()),
           erasure.completedAtMs().map(Instant::ofEpochMilli),
           erasure.keys().size(),
           status.erasedEvents(),
-          status.hasOtherKeyEncodings(),
           erasure.cancelledJobs(),
           status.remainingOffsets(),
           status.delays().entrySet().stream()

@@ -143,9 +143,11 @@ public final class Erasures {
       ErasureBound bound,
       AuditedOperation audit) {
     KeyDigests keys = KeyDigests.of(topic.id(), request.keys());
+    // Among many binary keys, such as UUIDs, some are text by chance.
     List<Integer> schemaIds =
         request.keys().stream()
-            .map(key -> ValueDecoder.registeredIdOf(cluster.schemas(), ByteBuffer.wrap(key)))
+            .map(key -> ValueDecoder.encodingOf(cluster.schemas(), ByteBuffer.wrap(key)))
+            .flatMap(id -> Stream.of(id, id == ValueDecoder.BINARY_KEY ? ValueDecoder.TEXT_KEY : id))
             .distinct()
             .toList();
     LongFunction<StartErasure> command =

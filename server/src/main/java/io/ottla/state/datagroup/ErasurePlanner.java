@@ -206,7 +206,7 @@ public final class ErasurePlanner {
   /**
    * Plans the next step. Blocks while it reads a run, from the disk or from the bucket.
    *
-   * @param schemaIds returns the registered schema id of a key, or 0 if it has none
+   * @param schemaIds returns the encoding of a key, as in {@link Erasure#keySchemaIds}
    * @param targets at least one, oldest first
    * @throws CorruptBatchException if a batch is corrupt or cannot be decoded
    */

@@ -14,7 +14,8 @@ import java.util.UUID;
  * it can be repeated after a restore or an unclean recovery. Immutable.
  *
  * @param topic the name of the topic
- * @param keySchemaIds the distinct encodings of the keys: registered schema ids, or 0 for none
+ * @param keySchemaIds the distinct encodings of the keys: registered schema ids, 0 for text, and -1
+ *     for other bytes
  * @param requestedAtMs the wall-clock time of the request
  * @param completedAtMs the wall-clock time of the completion; empty while it is running
  * @param changedAtMs the guarded time at which it began to run or, later, was completed

@@ -13,6 +13,7 @@ import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -73,6 +74,13 @@ class FilterIndexTest {
     assertThat(index.candidates(event("c77", "{\"type\":\"paid\",\"to\":\"c77\"}")))
         .contains(77)
         .hasSizeLessThanOrEqualTo(2);
+  }
+
+  @Test
+  void readerOfAKeyIsWokenByItsAvroStringWithAnUnknownSchema() {
+    index.put(1, ReadFilter.NONE.withKey(Optional.of(UTF_8.encode("u42"))));
+
+    assertThat(index.candidates(event("\0\0\0\0\7\6u42", "1"))).containsExactly(1);
   }
 
   @Test

@@ -104,8 +104,8 @@ class KeyErasureTest {
       String older = publishKey(topic, register(topic, "com.example.UserId", "string"));
       topic.publish(1, 3);
 
-      assertThat(erase(topic, "'keys':['u42']")).isEqualTo("0 erased, others remain");
-      assertThat(erase(topic, "'keys_base64':['dTQy']")).isEqualTo("0 erased, others remain");
+      assertThat(erase(topic, "'keys':['u42']")).isEqualTo("0 erased, partial");
+      assertThat(erase(topic, "'keys_base64':['dTQy']")).isEqualTo("0 erased, partial");
       for (String path : List.of("/events", "/search")) {
         for (String key : List.of("key=u42", "key_base64=dTQy")) {
           assertThat(topic.get(path + "?topic=t&" + key).findValuesAsString("key"))
@@ -117,25 +117,47 @@ class KeyErasureTest {
       String newer = publishKey(topic, register(topic, "com.example.OtherId", "bytes"));
       String request = "'keys':['u42'],'keys_base64':['%s','%s']";
       assertThat(erase(topic, request.formatted(newer, newer)))
-          .isEqualTo("1 erased, others remain");
-      assertThat(erase(topic, request.formatted(older, newer))).isEqualTo("1 erased");
+          .isEqualTo("1 erased, partial");
+      assertThat(erase(topic, request.formatted(older, newer))).isEqualTo("1 erased, completed");
       assertThat(erase(topic, "'keys_base64':['%s']".formatted(older)))
           .as("plain keys are another encoding too")
-          .isEqualTo("0 erased, others remain");
+          .isEqualTo("0 erased, partial");
     }
   }
 
-  /** One random UUID in 256 starts with a zero byte. */
   @Test
-  void keyWithAnUnregisteredIdCountsAsPlain() throws IOException {
+  void keyWithTheIdOfAnotherRegistryIsReadByItsTextAndReportedByErasures() throws IOException {
     try (var server = EmbeddedDeployment.open(data)) {
       ErasableTopic topic = createCluster(server).create(2, "none");
-      register(topic, "com.example.UserId", "string");
-      publishKey(topic, 7);
+      String stored = publishKey(topic, 7);
       topic.publish(1, 1);
 
-      assertThat(topic.get("/events?topic=t&key=ann").required("events")).hasSize(2);
-      assertThat(erase(topic, "'keys':['ann']")).isEqualTo("2 erased");
+      for (String path : List.of("/events", "/search")) {
+        assertThat(topic.get(path + "?topic=t&key=ann").required("events")).hasSize(2);
+        assertThat(topic.get(path + "?topic=t&key=u42").required("events")).hasSize(1);
+        assertThat(topic.get(path + "?topic=t&key=42").required("events")).isEmpty();
+      }
+      assertThat(erase(topic, "'keys':['u42']")).isEqualTo("0 erased, partial");
+      assertThat(erase(topic, "'keys_base64':['dTQy']")).isEqualTo("0 erased, partial");
+      assertThat(erase(topic, "'keys_base64':['%s']".formatted(stored)))
+          .isEqualTo("1 erased, completed");
+    }
+  }
+
+  /** A number or a random UUID may look like a key with a schema id, or like text. */
+  @Test
+  void erasureAmongBinaryKeysIsCompletedOnlyWithABinaryKey() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "none");
+      String event = "{'topic':'t','key_base64':'%s','value':1}";
+      for (String key : List.of("AAAAAAAAACo=", "/w==")) {
+        topic.send("POST", "/events", event.formatted(key)).ok(201);
+      }
+
+      assertThat(erase(topic, "'keys':['42']")).isEqualTo("0 erased, partial");
+      publishKey(topic, 7);
+      topic.publish(1, 1);
+      assertThat(erase(topic, "'keys_base64':['AAAAAAAAACo=']")).isEqualTo("1 erased, completed");
     }
   }
 
@@ -172,10 +194,8 @@ class KeyErasureTest {
   private static String erase(ErasableTopic topic, String fields) {
     String id =
         topic.send("POST", "/topic/t/erasures", "{" + fields + "}").ok(202).get("id").asString();
-    String erased = topic.awaitErasure(id) + " erased";
-    return topic.status(id).path("has_other_key_encodings").asBoolean(false)
-        ? erased + ", others remain"
-        : erased;
+    JsonNode status = await().until(() -> topic.status(id), each -> each.hasNonNull("completed_at"));
+    return status.required("erased_events") + " erased, " + status.required("state").asString();
   }
 
   /** A publish would encode the same text, so the erasure would complete and miss the events. */

@@ -11,13 +11,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the id that the server has assigned
  * @param topic the topic name
- * @param state {@code "running"} or {@code "completed"}
+ * @param state {@code "running"}, {@code "completed"} or {@code "partial"}
  * @param requestedAt the time of the request
  * @param completedAt the time from which the erasure deadline counts; null while it is running
  * @param keyCount the number of distinct keys
  * @param erasedEvents the number of events that it has removed so far
- * @param hasOtherKeyEncodings whether events remain whose keys are encoded unlike all requested
- *     keys: with another schema, or with none. They could not match, and may be the same keys
  * @param cancelledJobs the number of unfinished jobs and dead letters that the request has
  *     cancelled
  * @param remainingOffsets the number of offsets that it has yet to examine; null if a leader does
@@ -34,7 +32,6 @@ public record Erasure(
     @Nullable Instant completedAt,
     int keyCount,
     long erasedEvents,
-    boolean hasOtherKeyEncodings,
     long cancelledJobs,
     @Nullable Long remainingOffsets,
     List<WaitingPartition> waiting,
@@ -54,6 +51,11 @@ public record Erasure(
     return state.equals("completed");
   }
 
+  /** {@return whether it has ended, but keys remain in an encoding that it could not match} */
+  public boolean isPartial() {
+    return state.equals("partial");
+  }
+
   static Erasure of(Fields fields) {
     return new Erasure(
         fields.text("id"),
@@ -63,7 +65,6 @@ public record Erasure(
         fields.optionalInstant("completed_at"),
         fields.integer("key_count"),
         fields.number("erased_events"),
-        fields.flag("has_other_key_encodings"),
         fields.number("cancelled_jobs"),
         fields.optionalNumber("remaining_offsets"),
         fields.objects(

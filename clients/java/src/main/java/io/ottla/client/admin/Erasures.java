@@ -85,6 +85,7 @@ public final class Erasures {
    * @param id the id of the erasure
    * @param timeout the time after which no further request for the status starts
    * @return its final status
+   * @throws OttlaException {@code erasure_partial} if it {@linkplain Erasure#isPartial is partial}
    * @throws TimeoutException if it is not known to be completed in time. It then continues
    * @throws InterruptedException if the thread is interrupted between two requests
    */
@@ -97,6 +98,10 @@ public final class Erasures {
         Erasure erasure = describe(topic, id);
         if (erasure.isCompleted()) {
           return erasure;
+        }
+        if (erasure.isPartial()) {
+          throw OttlaException.of(
+              "erasure_partial", "Events remain whose keys have another encoding, and may be the same keys.");
         }
       } catch (OttlaException e) {
         if (!e.retriable()) {

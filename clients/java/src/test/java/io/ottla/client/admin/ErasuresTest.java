@@ -19,7 +19,7 @@ class ErasuresTest {
   private static final String RUNNING =
       """
       {"id":"e","topic":"t","state":"running","requested_at":"2026-01-01T00:00:00Z","completed_at":null,\
-      "key_count":1,"erased_events":0,"cancelled_jobs":0,"has_other_key_encodings":false,\
+      "key_count":1,"erased_events":0,"cancelled_jobs":0,\
       "remaining_offsets":null,"waiting":[]}\
       """;
 
@@ -38,6 +38,15 @@ class ErasuresTest {
     server.stub(STATUS, 200, RUNNING.replace("running", "completed"));
 
     assertThat(admin.erasures(null).await("t", "e", HangTimeout.DURATION).isCompleted()).isTrue();
+  }
+
+  @Test
+  void waitForAPartialErasureFails() {
+    server.stub(STATUS, 200, RUNNING.replace("running", "partial"));
+
+    assertThatThrownBy(() -> admin.erasures(null).await("t", "e", Duration.ZERO))
+        .isInstanceOfSatisfying(
+            OttlaException.class, e -> assertThat(e.code()).isEqualTo("erasure_partial"));
   }
 
   @Test

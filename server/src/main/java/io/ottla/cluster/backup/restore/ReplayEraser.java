@@ -147,7 +147,7 @@ final class ReplayEraser {
     try {
       step =
           ErasurePlanner.nextStep(
-              replica, key -> ValueDecoder.registeredIdOf(schemas, key), targets);
+              replica, key -> ValueDecoder.encodingOf(schemas, key), targets);
     } catch (CorruptBatchException e) {
       if (mustFinish) {
         throw e;

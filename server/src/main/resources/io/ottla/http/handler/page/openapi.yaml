@@ -6477,24 +6477,20 @@ components:
     Erasure:
       type: object
       additionalProperties: false
-      required: [id, topic, state, requested_at, completed_at, key_count, erased_events, has_other_key_encodings, cancelled_jobs,
-        remaining_offsets, waiting]
+      required: [id, topic, state, requested_at, completed_at, key_count, erased_events, cancelled_jobs, remaining_offsets, waiting]
       properties:
         id: {type: string}
         topic: {$ref: '#/components/schemas/TopicName'}
         state:
-          description: 'Once it is `completed`, no read returns the events. It is `running` again while a restored cluster repeats it.'
+          description: |
+            Once it is `completed`, no read returns the events. It ends as `partial` instead if events remain whose keys are encoded unlike
+            all requested keys, and may be the same keys. It is `running` again while a restored cluster repeats it.
           type: string
-          x-extensible-enum: [running, completed]
+          x-extensible-enum: [running, completed, partial]
         requested_at: {type: string, format: date-time}
         completed_at: {description: The erasure deadline counts from this time. Null while it is running, type: [string, 'null'], format: date-time}
         key_count: {description: The number of distinct keys, type: integer}
         erased_events: {description: 'The number of events that it has removed so far, without those of aborted transactions', type: integer, format: int64}
-        has_other_key_encodings:
-          description: |
-            Whether events remain whose keys are encoded unlike all requested keys: with another registered schema, or with none. They could
-            not match, and may be the same keys. It is final once the erasure is completed.
-          type: boolean
         cancelled_jobs: {description: The number of unfinished jobs and dead letters that the request has cancelled, type: integer, format: int64}
         remaining_offsets: {description: The number of offsets that it has yet to examine. Null if a leader does not respond, type: [integer, 'null'], format: int64}
         waiting:
