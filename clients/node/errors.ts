@@ -18,7 +18,6 @@ export interface Problem {
  * - `bad_response`: the response did not come from the Ottla API, for example an error page of a proxy.
  * - `token_failed`: the function that supplies the token failed.
  * - `erasure_partial`: an erasure has left keys in an encoding that it could not match.
- * - `buffer_full`: the producer's buffer is full.
  *
  * @stable
  */

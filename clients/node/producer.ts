@@ -13,7 +13,7 @@ export interface ProducerOptions {
   lingerMs?: number;
   /** The size in bytes at which a batch is sent immediately. A larger event forms its own batch. Default: 256 KiB. */
   batchBytes?: number;
-  /** The maximum total JSON size of unacknowledged events, in bytes. Default: 8 MiB. */
+  /** The total JSON size of unacknowledged events at which the buffer is full and `ready` waits, in bytes. Default: 8 MiB. */
   bufferBytes?: number;
   /** Cancels all incomplete and later sends, which reject with the signal's reason. Events that were already sent may still be stored. */
   signal?: AbortSignal;
@@ -50,6 +50,7 @@ export class Producer {
   readonly #lanes = new Lanes<PendingEvent>();
   /** The pending flushes, oldest first. Each waits for the events below its number. */
   readonly #flushes: { number: number; resolve(): void }[] = [];
+  readonly #spaceWaiters: (() => void)[] = [];
   #sentCount = 0;
   #bufferedBytes = 0;
   /** False for the single event of `Ottla.publish`, on which its caller waits. */
@@ -80,23 +81,34 @@ export class Producer {
    * Queues an event. The promise resolves when the event is committed, or rejects with an `OttlaError`. The first failure with each code is
    * also logged. A batch has the deadline of its newest event, which starts at the end of that event's linger.
    *
-   * @throws OttlaError `buffer_full`, synchronously, so that later events cannot be sent first. Await `flush`, then retry
+   * A full buffer rejects nothing. A caller that does not await this promise must await `ready` first, or the buffer grows without a limit.
+   *
    * @throws TypeError if JSON cannot represent the event
    */
   send(event: NewEvent): Promise<Receipt> {
     const traced = addTraceContext(encodeBytes(event), currentTraceContext(this.#transport.options.traceContext));
     const json = toJson({ ...traced, id: event.id ?? undefined, partition: event.partition ?? undefined });
     const sizeBytes = new TextEncoder().encode(json).length;
-    if (this.#bufferedBytes > 0 && this.#bufferedBytes + sizeBytes > this.#limits.bufferBytes) {
-      throw new OttlaError({ code: 'buffer_full', detail: 'The buffer is full: await flush().', retriable: true, may_be_appended: false });
-    }
     const route = routeOf(traced);
     this.#bufferedBytes += sizeBytes;
     return new Promise((resolve, reject) => {
       const progress = { number: this.#sentCount++, queuedAtMs: performance.now(), mayBeAppended: false, isCommitted: false };
       const isFirst = this.#lanes.add({ ...progress, json, sizeBytes, route, hasId: event.id != null, resolve, reject });
-      if (isFirst || this.#lanes.waitingBytes >= this.#limits.batchBytes) this.#sendDueBatches();
+      if (isFirst || !this.#mayLinger()) this.#sendDueBatches();
     });
+  }
+
+  /** Resolves once the buffer is not full. */
+  async ready(): Promise<void> {
+    while (this.#isFull()) await new Promise<void>((resolve) => this.#spaceWaiters.push(resolve));
+  }
+
+  #isFull(): boolean {
+    return this.#bufferedBytes > 0 && this.#bufferedBytes >= this.#limits.bufferBytes;
+  }
+
+  #mayLinger(): boolean {
+    return this.#lanes.waitingBytes < this.#limits.batchBytes && !this.#isFull();
   }
 
   /** Sends the buffered events immediately, and resolves when all have completed. Errors are reported through the promises of `send`. */
@@ -116,7 +128,7 @@ export class Producer {
       const [first] = lane.waiting;
       const lingerMs = first.queuedAtMs + this.#limits.lingerMs - performance.now();
       const isFlushed = first.number < (this.#flushes.at(-1)?.number ?? 0) || this.#signal?.aborted;
-      if (lingerMs > 0 && !isFlushed && this.#lanes.waitingBytes < this.#limits.batchBytes) {
+      if (lingerMs > 0 && !isFlushed && this.#mayLinger()) {
         this.#cancelLinger = schedule(lingerMs, this.#signal, () => this.#sendDueBatches());
         return;
       }
@@ -130,6 +142,7 @@ export class Producer {
     const dueAtMs = Math.min(performance.now(), batch.at(-1)!.queuedAtMs + this.#limits.lingerMs);
     await this.#deliver(batch, dueAtMs).catch((error) => batch.forEach((event) => this.#fail(event, error)));
     for (const event of batch) this.#bufferedBytes -= event.sizeBytes;
+    for (const resolve of this.#spaceWaiters.splice(0)) resolve();
     if (this.#lanes.hasBacklog && !this.#hasPartitionCount()) await this.#fetchPartitionCount(this.#startCall(batch, dueAtMs));
     lane.inFlight = [];
     this.#sendDueBatches();

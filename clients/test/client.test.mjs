@@ -256,15 +256,6 @@ test('the Node client', async (suite) => {
     assert.deepEqual(proxy.requests.map((request) => request.match(/"value"/g).length), [2, 3, 1]);
   });
 
-  await it('rejects an event while the buffer is full', async ({ ottla, topic }) => {
-    const producer = ottla.producer(topic, { bufferBytes: 40 });
-    producer.send({ key: 'k', value: 1 });
-    assert.throws(() => producer.send({ key: 'k', value: 2 }), { code: 'buffer_full', mayBeAppended: false });
-    await producer.flush();
-    await producer.send({ key: 'k', value: 3 });
-    assert.deepEqual(await stored(topic), [1, 3]);
-  });
-
   for (const [code, bad] of Object.entries({ id_reused: { id: 'used' }, record_too_large: { key: 'x'.repeat(2000) } })) {
     await it(`fails only the bad event of a batch: ${code}`, async ({ ottla, topic }) => {
       await ottla.publish(topic, { id: 'used', partition: 0, value: 'first' });

@@ -349,6 +349,21 @@ describe('a token function', () => {
 });
 
 describe('a producer', () => {
+  it('holds back its callers while the buffer is full, without lingering, and fails no send', async (t) => {
+    const [received, mayReply] = [deferred(), deferred()];
+    const { ottla, requests } = await startStub(t, (request) => (received.resolve(), mayReply.then(() => stored(request))));
+    const producer = ottla.producer('t', { lingerMs: 3_600_000, bufferBytes: 20 });
+    await producer.ready();
+    const sends = range(4).map((value) => producer.send({ value }));
+    const ready = producer.ready().then(() => 'ready');
+
+    assert.equal(await Promise.race([ready, received.then(() => 'held')]), 'held');
+    mayReply.resolve();
+
+    await Promise.all([ready, ...sends]);
+    assert.deepEqual(requests.map(({ body }) => body.events.map((event) => event.value)), [[0, 1], [2, 3]]);
+  });
+
   it('logs the first failure of each kind', async (t) => {
     const { ottla, warnings } = await startStub(t, ({ body }) => problem(404, body.events[0].value, false));
     const producer = ottla.producer('t');
