@@ -10,6 +10,7 @@ import io.ottla.kafka.wire.Records;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.security.authorization.Action;
 import io.ottla.service.consumer.poll.WaitingClient;
@@ -317,12 +318,14 @@ final class ShareFetch {
 
   private void putOutcome(TakeResult result, ServedQueue served, Duration maxWait)
       throws InterruptedException {
+    ErrorCode cause = result.error().map(ServiceError::code).orElse(null);
     if (!result.events().isEmpty()) {
       putRecords(result.events(), responseFor(result.events().getFirst().partition().id()));
-    } else if (result
-        .error()
-        .filter(cause -> cause.code() == ErrorCode.BUCKET_UNAVAILABLE)
-        .isPresent()) {
+    } else if (cause == ErrorCode.NOT_READY) {
+      for (QueuePartition partition : served.partitions()) {
+        responseFor(partition.id()).setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code());
+      }
+    } else if (cause == ErrorCode.BUCKET_UNAVAILABLE) {
       for (QueuePartition partition : served.partitions()) {
         responseFor(partition.id()).setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
       }
