@@ -177,24 +177,34 @@ final class KafkaConnection implements EvictableClient {
   }
 
   private void serve() throws IOException, InterruptedException {
-    RequestFrame frame = readFrame();
-    while (frame != null && tryBeginRequest()) {
-      boolean expectsRawSasl = process(frame);
+    while (processNext()) {
       if (authenticator.hasFailed()) {
         return;
       }
-      if (expectsRawSasl) {
-        authenticateRawSasl();
-      }
       awaitThrottle();
-      frame = readFrame();
-    }
-    if (frame != null) {
-      frame.close(); // arrived during shutdown
     }
     // Respond to the requests in flight. The client may have only half-closed the connection.
     pending.endWait();
     pending.awaitEmpty();
+  }
+
+  /**
+   * Reads and processes a request, or returns false if none follows. Has its own stack frame, so
+   * that an idle connection does not retain its last request, whose memory is no longer reserved.
+   */
+  private boolean processNext() throws IOException, InterruptedException {
+    RequestFrame frame = readFrame();
+    if (frame == null) {
+      return false;
+    }
+    if (!tryBeginRequest()) {
+      frame.close(); // arrived during shutdown
+      return false;
+    }
+    if (process(frame) && !authenticator.hasFailed()) {
+      authenticateRawSasl();
+    }
+    return true;
   }
 
   private @Nullable RequestFrame readFrame() throws IOException {

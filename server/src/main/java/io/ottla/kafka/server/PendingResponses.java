@@ -4,6 +4,7 @@ import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.BudgetExceededException;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
@@ -89,13 +90,7 @@ final class PendingResponses {
    * Makes the oldest request complete as soon as possible. A waiting fetch is always the oldest.
    */
   void endWait() {
-    InFlightRequest oldest;
-    lock.lock();
-    try {
-      oldest = queue.peek();
-    } finally {
-      lock.unlock();
-    }
+    InFlightRequest oldest = oldest();
     if (oldest != null) {
       oldest.endWait();
     }
@@ -154,11 +149,8 @@ final class PendingResponses {
   private void runWriter() {
     try {
       boolean failed = false;
-      InFlightRequest oldest = awaitOldest();
-      while (oldest != null) {
-        failed |= !respond(oldest, failed);
-        remove(oldest);
-        oldest = awaitOldest();
+      while (awaitRequest()) {
+        failed |= !respondToOldest(failed);
       }
       onWriterExit.run();
     } catch (InterruptedException e) {
@@ -166,12 +158,30 @@ final class PendingResponses {
     }
   }
 
-  private @Nullable InFlightRequest awaitOldest() throws InterruptedException {
+  /** Has its own stack frame, so that an idle writer does not retain its last request. */
+  private boolean respondToOldest(boolean failed) {
+    InFlightRequest oldest = Objects.requireNonNull(oldest());
+    boolean hasResponded = respond(oldest, failed);
+    remove(oldest);
+    return hasResponded;
+  }
+
+  /** Returns false once the queue is closed and empty. */
+  private boolean awaitRequest() throws InterruptedException {
     lock.lock();
     try {
       while (queue.isEmpty() && !closed) {
         changed.await();
       }
+      return !queue.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private @Nullable InFlightRequest oldest() {
+    lock.lock();
+    try {
       return queue.peek();
     } finally {
       lock.unlock();
