@@ -5,6 +5,7 @@ import io.ottla.cluster.api.LeaderQuery;
 import io.ottla.cluster.api.LeaderRetry;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ServiceException;
+import io.ottla.service.fetch.reader.HeldParts;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.CancelErased;
@@ -96,7 +97,7 @@ public final class ErasedJobs {
         var query = new LeaderQuery.FindJobsOfKeys(id, keys, offset, endOffsets.get(number));
         JobsOfKeys found =
             LeaderRetry.call(
-                cluster, () -> cluster.dataGroup(topic, id.partition()).queryLeader(query));
+                cluster, () -> HeldParts.call(() -> cluster.dataGroup(topic, id.partition()).queryLeader(query)));
         for (var jobs : found.bySource().entrySet()) {
           cluster
               .view()
