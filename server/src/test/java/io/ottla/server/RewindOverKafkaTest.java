@@ -39,12 +39,14 @@ class RewindOverKafkaTest {
     Path bucket = directory.resolve("bucket");
     BucketDirectories.initialize(bucket);
     try (var server =
-        InProcessServer.start(directory.resolve("data"), "--bucket=" + bucket, "--kafka-port=" + port)) {
+        InProcessServer.start(
+            directory.resolve("data"), "--bucket=" + bucket, "--kafka-port=" + port)) {
       server.post("/cluster", "{'name':'c','num_brokers':1}").expect(201);
       server.post("/topic", "{'name':'t','partitions':1}").expect(201);
       server.post("/queue", "{'name':'q','topics':['t']}").expect(201);
       String time = server.post("/cluster/c/backup", "{}").expect(200).required("time").asString();
-      Future<AbstractResponse> fetch = startShareFetch(server.wiring().deployment().onlineClusters().getFirst());
+      Future<AbstractResponse> fetch =
+          startShareFetch(server.wiring().deployment().onlineClusters().getFirst());
       Future<AbstractResponse> join = startJoin();
 
       server.restore("cluster=c&rewind=true&at=" + time, "{}").expect(201);
@@ -56,7 +58,9 @@ class RewindOverKafkaTest {
 
   private Future<AbstractResponse> startShareFetch(Cluster cluster) {
     UUID id = cluster.view().topic("t").orElseThrow().id();
-    var topic = new FetchTopic().setTopicId(new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()));
+    var topic =
+        new FetchTopic()
+            .setTopicId(new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()));
     topic.partitions().add(new FetchPartition());
     var request = new ShareFetchRequestData().setGroupId("q").setMemberId("m").setMaxRecords(1);
     request.topics().add(topic);
@@ -74,7 +78,10 @@ class RewindOverKafkaTest {
     Future<AbstractResponse> second = start(3, request);
     var heartbeat = new HeartbeatRequestData().setGroupId("g").setMemberId(first.memberId());
     heartbeat.setGenerationId(first.generationId());
-    await().until(() -> start(3, heartbeat).get().errorCounts().containsKey(Errors.REBALANCE_IN_PROGRESS));
+    await()
+        .until(
+            () ->
+                start(3, heartbeat).get().errorCounts().containsKey(Errors.REBALANCE_IN_PROGRESS));
     return second;
   }
 

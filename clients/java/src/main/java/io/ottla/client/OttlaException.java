@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * bad_response} (the response is malformed, or comes from a gateway or proxy), {@code tls_failed},
  * {@code certificates_unusable}, {@code token_failed}, {@code class_missing}, {@code interrupted},
  * {@code delivery_timeout}, {@code buffer_full}, {@code record_too_large}, {@code invalid_record},
- * {@code producer_failed}, {@code worker_failed}, {@code source_failed}, {@code erasure_partial}, {@code closed} and {@code
- * wakeup}.
+ * {@code producer_failed}, {@code worker_failed}, {@code source_failed}, {@code erasure_partial},
+ * {@code closed} and {@code wakeup}.
  */
 @Stable
 public final class OttlaException extends RuntimeException {

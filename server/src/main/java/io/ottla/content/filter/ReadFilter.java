@@ -77,7 +77,10 @@ public record ReadFilter(
     ByteBuffer stored = record.key();
     return key.isEmpty()
         || key.get().equals(stored)
-        || (stored != null && WireFormat.schemaId(stored).isPresent() && keyText().isPresent() && keyText().equals(textOf(record)));
+        || (stored != null
+            && WireFormat.schemaId(stored).isPresent()
+            && keyText().isPresent()
+            && keyText().equals(textOf(record)));
   }
 
   private static Optional<Object> textOf(StoredRecord record) {

@@ -147,7 +147,8 @@ public final class Erasures {
     List<Integer> schemaIds =
         request.keys().stream()
             .map(key -> ValueDecoder.encodingOf(cluster.schemas(), ByteBuffer.wrap(key)))
-            .flatMap(id -> Stream.of(id, id == ValueDecoder.BINARY_KEY ? ValueDecoder.TEXT_KEY : id))
+            .flatMap(
+                id -> Stream.of(id, id == ValueDecoder.BINARY_KEY ? ValueDecoder.TEXT_KEY : id))
             .distinct()
             .toList();
     LongFunction<StartErasure> command =

@@ -97,7 +97,10 @@ public final class ErasedJobs {
         var query = new LeaderQuery.FindJobsOfKeys(id, keys, offset, endOffsets.get(number));
         JobsOfKeys found =
             LeaderRetry.call(
-                cluster, () -> HeldParts.call(() -> cluster.dataGroup(topic, id.partition()).queryLeader(query)));
+                cluster,
+                () ->
+                    HeldParts.call(
+                        () -> cluster.dataGroup(topic, id.partition()).queryLeader(query)));
         for (var jobs : found.bySource().entrySet()) {
           cluster
               .view()

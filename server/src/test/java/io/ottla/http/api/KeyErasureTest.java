@@ -116,8 +116,7 @@ class KeyErasureTest {
 
       String newer = publishKey(topic, register(topic, "com.example.OtherId", "bytes"));
       String request = "'keys':['u42'],'keys_base64':['%s','%s']";
-      assertThat(erase(topic, request.formatted(newer, newer)))
-          .isEqualTo("1 erased, partial");
+      assertThat(erase(topic, request.formatted(newer, newer))).isEqualTo("1 erased, partial");
       assertThat(erase(topic, request.formatted(older, newer))).isEqualTo("1 erased, completed");
       assertThat(erase(topic, "'keys_base64':['%s']".formatted(older)))
           .as("plain keys are another encoding too")
@@ -194,7 +193,8 @@ class KeyErasureTest {
   private static String erase(ErasableTopic topic, String fields) {
     String id =
         topic.send("POST", "/topic/t/erasures", "{" + fields + "}").ok(202).get("id").asString();
-    JsonNode status = await().until(() -> topic.status(id), each -> each.hasNonNull("completed_at"));
+    JsonNode status =
+        await().until(() -> topic.status(id), each -> each.hasNonNull("completed_at"));
     return status.required("erased_events") + " erased, " + status.required("state").asString();
   }
 

@@ -101,7 +101,8 @@ public final class Erasures {
         }
         if (erasure.isPartial()) {
           throw OttlaException.of(
-              "erasure_partial", "Events remain whose keys have another encoding, and may be the same keys.");
+              "erasure_partial",
+              "Events remain whose keys have another encoding, and may be the same keys.");
         }
       } catch (OttlaException e) {
         if (!e.retriable()) {

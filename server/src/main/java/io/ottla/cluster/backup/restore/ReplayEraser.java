@@ -146,8 +146,7 @@ final class ReplayEraser {
     Step step;
     try {
       step =
-          ErasurePlanner.nextStep(
-              replica, key -> ValueDecoder.encodingOf(schemas, key), targets);
+          ErasurePlanner.nextStep(replica, key -> ValueDecoder.encodingOf(schemas, key), targets);
     } catch (CorruptBatchException e) {
       if (mustFinish) {
         throw e;
