@@ -148,9 +148,8 @@ class KeyErasureTest {
   void erasureAmongBinaryKeysIsCompletedOnlyWithABinaryKey() throws IOException {
     try (var server = EmbeddedDeployment.open(data)) {
       ErasableTopic topic = createCluster(server).create(2, "none");
-      String event = "{'topic':'t','key_base64':'%s','value':1}";
       for (String key : List.of("AAAAAAAAACo=", "/w==")) {
-        topic.send("POST", "/events", event.formatted(key)).ok(201);
+        topic.send("POST", "/events", "{'topic':'t','key_base64':'" + key + "','value':1}").ok(201);
       }
 
       assertThat(erase(topic, "'keys':['42']")).isEqualTo("0 erased, partial");
