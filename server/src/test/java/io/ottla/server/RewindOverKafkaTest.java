@@ -46,7 +46,7 @@ class RewindOverKafkaTest {
       server.post("/queue", "{'name':'q','topics':['t']}").expect(201);
       String time = server.post("/cluster/c/backup", "{}").expect(200).required("time").asString();
       Future<AbstractResponse> fetch =
-          startShareFetch(server.wiring().deployment().onlineClusters().getFirst());
+          startShareFetch(server.wiring().deployment.onlineClusters().getFirst());
       Future<AbstractResponse> join = startJoin();
 
       server.restore("cluster=c&rewind=true&at=" + time, "{}").expect(201);
