@@ -64,6 +64,8 @@ record ManyPartitionsScenario() implements ComparisonScenario {
     for (String topic : topics.keySet()) {
       system.topics().awaitInSync(topic);
     }
+    // Each system has periodic work that follows the writes, such as a checkpoint.
+    Thread.sleep(Duration.ofSeconds(harness.options().firstMinuteSeconds));
     new IdleScenario().run(harness);
   }
 
