@@ -425,6 +425,24 @@ class LauncherTest {
   }
 
   @Test
+  void checkoutRecordsClassesOnlyIfTheJvmCanUseTheArchiveOfItsJdk() throws Exception {
+    String option = "RecordDynamicDumpInfo";
+    createBuiltCheckout();
+    stubAotTraining(CACHE_SCRIPT);
+    Map<String, String> standard = Map.of("OTTLA_MEMORY", "1GiB");
+    assertThat(awaitOutput(serve(standard))).contains("ran ").doesNotContain(option);
+
+    Path libraries = Files.createDirectories(bin.resolveSibling("lib/server"));
+    Files.createFile(libraries.resolve("classes.jsa"));
+
+    assertThat(awaitOutput(serve(standard))).contains(option);
+    for (Map<String, String> environment :
+        List.of(Map.of("OTTLA_JAVA_OPTS", "-Xshare:off"), Map.of("OTTLA_MEMORY", "64GiB"))) {
+      assertThat(awaitOutput(serve(environment))).contains("ran ").doesNotContain(option);
+    }
+  }
+
+  @Test
   void failedRequestForAotCacheIsReported() throws IOException, InterruptedException {
     createBuiltCheckout();
     stubAotTraining("echo reason >&2; exit 1");

@@ -25,7 +25,8 @@ class ClassArchiveIT {
   /** Ignores the command line that {@link ServerProcess} appends. */
   private static final String SCRIPT =
       """
-      export OTTLA_JAVA_OPTS='-XX:TieredStopAtLevel=1 -Xlog:class+load:file=classes.log::filecount=0'
+      unset OTTLA_JAVA_OPTS
+      export JDK_JAVA_OPTIONS='-XX:TieredStopAtLevel=1 -Xlog:class+load:file=classes.log::filecount=0'
       exec bash ottla serve --port 0 --kafka-port 0 --memory 1GiB
       """;
 
