@@ -35,17 +35,14 @@ public record GroupDescription(
   }
 
   /**
-   * Returns the maximum time lag of the partitions, in milliseconds. Empty if it is unknown for any
-   * that counts towards {@link #lag}.
+   * Returns the maximum time lag of the partitions that count towards {@link #lag}, in
+   * milliseconds. Empty if it is unknown for any of them.
    */
   public OptionalLong lagMs() {
-    return lag().isEmpty() || withKnownLag().anyMatch(progress -> progress.lagMs().isEmpty())
+    List<OptionalLong> lags = withKnownLag().map(PartitionProgress::lagMs).toList();
+    return lag().isEmpty() || lags.contains(OptionalLong.empty())
         ? OptionalLong.empty()
-        : OptionalLong.of(
-            partitions.stream()
-                .mapToLong(owned -> owned.progress().lagMs().orElse(0))
-                .max()
-                .orElse(0));
+        : OptionalLong.of(lags.stream().mapToLong(OptionalLong::getAsLong).max().orElse(0));
   }
 
   private Stream<PartitionProgress> withKnownLag() {

@@ -191,9 +191,7 @@ public final class DeploymentStatsCollector {
 
   private Lag lag(Cluster cluster, Group group, String topic, long events) {
     OptionalLong ageMs =
-        events == 0 && !timeLagSampler.waitsForFirstCommit(cluster, group.name(), topic)
-            ? OptionalLong.of(0)
-            : timeLagSampler.lagMs(cluster, group.name(), topic);
+        events == 0 ? OptionalLong.of(0) : timeLagSampler.lagMs(cluster, group.name(), topic);
     return new Lag(group.name(), topic, events, ageMs, group.idleMs(cluster.clock().millis()));
   }
 

@@ -307,15 +307,11 @@ public final class NodeChecks {
           coordinators.runtimeFor(cluster, group.name()).failures().list(group)) {
         blockedAt(cluster, group, failure).ifPresent(delays::add);
       }
-      Map<String, OptionalLong> lagByTopic = lags.lagByTopic(group);
-      for (String topic : lags.topicsOf(group)) {
-        OptionalLong lag = lagByTopic.getOrDefault(topic, OptionalLong.of(0));
-        if (lag.isEmpty()) {
+      for (Map.Entry<String, OptionalLong> lag : lags.lagByTopic(group).entrySet()) {
+        if (lag.getValue().isEmpty()) {
           isComplete = false;
-        } else if (lag.getAsLong() > 0
-            || (group.hasActiveMembers()
-                && timeLagSampler.waitsForFirstCommit(cluster, group.name(), topic))) {
-          delayIn(cluster, group, topic, lag.getAsLong()).ifPresent(delays::add);
+        } else if (lag.getValue().getAsLong() > 0) {
+          delayIn(cluster, group, lag.getKey(), lag.getValue().getAsLong()).ifPresent(delays::add);
           isComplete &=
               !(group.hasActiveMembers() && timeLagSampler.hasFailed(cluster, group.name()));
         }
@@ -347,8 +343,7 @@ public final class NodeChecks {
 
   /** Decides whether a group's uncommitted events in a topic are a problem. */
   private Optional<GroupDelay> delayIn(Cluster cluster, Group group, String topic, long lag) {
-    String count = lag > 0 ? HealthProblem.count(lag, "event") : "an unknown number of events";
-    String events = "%s in topic \"%s\"".formatted(count, topic);
+    String events = "%s in topic \"%s\"".formatted(HealthProblem.count(lag, "event"), topic);
     ClockReading now = cluster.clock().now();
     Instant wallTime = Instant.ofEpochMilli(now.wallMs());
     if (group.hasActiveMembers()) {

@@ -118,8 +118,6 @@ public final class SummarizeGroups {
             .map(
                 lag ->
                     lag.getValue().equals(OptionalLong.of(0))
-                            && !timeLagSampler.waitsForFirstCommit(
-                                cluster, group.name(), lag.getKey())
                         ? OptionalLong.of(0)
                         : timeLagSampler.lagMs(cluster, group.name(), lag.getKey()))
             .toList();

@@ -51,7 +51,6 @@ public final class TimeLagSampler implements AutoCloseable {
   /**
    * The time lags in one state of a cluster. While it lasts, each lag above zero grows with time.
    *
-   * @param withoutCommit those with events that wait in a partition whose lag is unknown
    * @param unreadable the groups whose time lag in some partition could not be looked up
    * @param wallMs when the lags were measured
    * @param isReusable whether the age of every oldest uncommitted event is known
@@ -59,14 +58,13 @@ public final class TimeLagSampler implements AutoCloseable {
    */
   private record ClusterLags(
       Map<LagKey, Long> lagsMs,
-      Set<LagKey> withoutCommit,
       Set<String> unreadable,
       long wallMs,
       boolean isReusable,
       long elapsedMs) {
     ClusterLags asOf(long nowWallMs) {
       return new ClusterLags(
-          lagsMs, withoutCommit, unreadable, wallMs, isReusable, Math.max(0, nowWallMs - wallMs));
+          lagsMs, unreadable, wallMs, isReusable, Math.max(0, nowWallMs - wallMs));
     }
   }
 
@@ -106,12 +104,6 @@ public final class TimeLagSampler implements AutoCloseable {
     return lagMs == 0 ? Optional.empty() : Optional.of(Instant.ofEpochMilli(lags.wallMs() - lagMs));
   }
 
-  /** Returns whether events of a topic wait in a partition in which the group's lag is unknown. */
-  boolean waitsForFirstCommit(ServingCluster cluster, String group, String topic) {
-    ClusterLags lags = latest.get(cluster.id());
-    return lags != null && lags.withoutCommit().contains(new LagKey(group, topic));
-  }
-
   /** Returns whether the latest pass could not read one of the group's oldest events. */
   boolean hasFailed(ServingCluster cluster, String group) {
     ClusterLags lags = latest.get(cluster.id());
@@ -143,23 +135,17 @@ public final class TimeLagSampler implements AutoCloseable {
 
   private ClusterLags measure(ServingCluster cluster, long wallMs) {
     Map<LagKey, Long> lagsMs = new HashMap<>();
-    Set<LagKey> withoutCommit = new HashSet<>();
     Set<String> unreadable = new HashSet<>();
     boolean isReusable = true;
     for (Group group : NamedGroups.listLocal(cluster)) {
-      isReusable &=
-          closed.getCount() > 0 && measure(cluster, group, lagsMs, withoutCommit, unreadable);
+      isReusable &= closed.getCount() > 0 && measure(cluster, group, lagsMs, unreadable);
     }
-    return new ClusterLags(lagsMs, withoutCommit, unreadable, wallMs, isReusable, 0);
+    return new ClusterLags(lagsMs, unreadable, wallMs, isReusable, 0);
   }
 
   /** Records a group's lags. Returns false if an event has no age yet, or an unknown one. */
   private static boolean measure(
-      ServingCluster cluster,
-      Group group,
-      Map<LagKey, Long> samples,
-      Set<LagKey> withoutCommit,
-      Set<String> unreadable) {
+      ServingCluster cluster, Group group, Map<LagKey, Long> samples, Set<String> unreadable) {
     Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
     DescribeOffsets.consumedPartitions(group)
         .forEach(partition -> partitions.put(partition, OptionalLong.empty()));
@@ -173,24 +159,17 @@ public final class TimeLagSampler implements AutoCloseable {
       return false;
     }
     for (PartitionProgress partition : progress.partitions()) {
-      LagKey key = new LagKey(group.name(), partition.topic());
       if (partition.lag().isEmpty()) {
-        if (partition.lagMs().isEmpty()) {
-          continue;
-        }
-        withoutCommit.add(key);
+        continue;
       }
+      LagKey key = new LagKey(group.name(), partition.topic());
       partition
           .lagMs()
           .ifPresentOrElse(
               lagMs -> samples.merge(key, lagMs, Math::max), () -> unreadable.add(group.name()));
     }
     return progress.partitions().stream()
-        .allMatch(
-            partition ->
-                partition.lagMs().orElse(0) > 0
-                    || (partition.lag().orElse(0) == 0
-                        && partition.lag().equals(partition.lagMs())));
+        .allMatch(partition -> partition.lag().orElse(0) == 0 || partition.lagMs().orElse(0) > 0);
   }
 
   /** Signals the sampling thread to stop, without waiting for it. */

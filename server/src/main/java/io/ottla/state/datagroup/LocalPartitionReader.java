@@ -153,11 +153,11 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
-  public OptionalLong appendedByMs(UUID topicId, int partition, long offset, long afterMs) {
+  public OptionalLong appendedByMs(UUID topicId, int partition, long offset) {
     PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null
         ? OptionalLong.empty()
-        : replica.log().appendTimes().appendedByMs(offset, afterMs);
+        : replica.log().appendTimes().appendedByMs(offset);
   }
 
   @Override

@@ -83,10 +83,10 @@ public interface PartitionReader {
   OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset) throws IOException;
 
   /**
-   * See {@link AppendTimes#appendedByMs}. Reads no file. Returns empty if the partition is unknown.
+   * Returns the guarded time by which an offset had been appended; see {@link AppendTimes}. Reads
+   * no file. Returns empty if the offset or the partition is unknown.
    */
-  OptionalLong appendedByMs(UUID topicId, int partition, long offset, long afterMs)
-      throws IOException;
+  OptionalLong appendedByMs(UUID topicId, int partition, long offset) throws IOException;
 
   /**
    * Returns the partition's segments, with the active segment last, or an empty list if the

@@ -65,16 +65,10 @@ public final class AppendTimes {
     return Math.floorDiv(earlierMs, lengthMs) == Math.floorDiv(laterMs, lengthMs);
   }
 
-  /**
-   * Returns the guarded time by which an offset had been appended, or empty if it has not been. If
-   * that is not after {@code afterMs}, returns the time of a later append that is, if there is one.
-   */
-  public synchronized OptionalLong appendedByMs(long offset, long afterMs) {
+  /** Returns the guarded time by which an offset had been appended, or empty if it has not been. */
+  public synchronized OptionalLong appendedByMs(long offset) {
     int found = Arrays.binarySearch(endOffsets, 0, count, offset + 1);
     int index = found < 0 ? -found - 1 : found;
-    while (index < count && timesMs[index] <= afterMs) {
-      index++;
-    }
     return index < count ? OptionalLong.of(timesMs[index]) : OptionalLong.empty();
   }
 

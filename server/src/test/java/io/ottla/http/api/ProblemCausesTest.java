@@ -48,8 +48,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -171,48 +169,22 @@ class ProblemCausesTest {
     }
   }
 
+  /** Kafka's console consumer never commits, and cannot be told from one that is stuck. */
   @Test
-  void kafkaConsumerThatIsStuckBeforeItsFirstCommitIsLagging() {
-    publish("");
+  void kafkaConsumerLagsOnlyOnceItHasCommitted() {
     try (var consumer = kafkaConsumer(name, "classic")) {
       advance(Duration.ofMinutes(5));
       publish("");
       advance(Duration.ofMinutes(2));
-      publish("");
       awaitLagSample();
 
-      assertThat(summaries())
-          .containsExactly(
-              "Consumer group \"$\" is lagging by an unknown number of events in topic \"$\".");
-      awaitProblem("group_lagging", api, name);
-
-      consumer.commitSync(Map.of(new TopicPartition(name, 1), new OffsetAndMetadata(0)));
-      assertThat(get("/group/$").get("lag_ms").asLong()).isEqualTo(120_000);
-      assertThat(MetricsPage.read(api).value("ottla_consumer_group_lag_seconds", "group", name))
-          .isEqualTo(120);
-
-      consumer.commitSync(Map.of(new TopicPartition(name, 0), new OffsetAndMetadata(3)));
-      awaitLagSample();
       assertThat(summaries()).isEmpty();
-    }
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"classic", "consumer"})
-  void eventsWaitForAKafkaConsumerWithoutACommitOnlyIfTheyArriveWhileItRuns(String protocol) {
-
-    kafkaConsumer(name, protocol).close();
-    advance(Duration.ofMinutes(1));
-    publish("");
-    try (var _ = kafkaConsumer(name, protocol)) {
-      publish(""); // The consumer may not have looked up its start yet.
-      advance(Duration.ofSeconds(15));
       assertThat(get("/group/$").at("/partitions/0/lag_ms").isNull()).isTrue();
 
-      publish("");
-      advance(Duration.ofSeconds(5));
+      consumer.commitSync(Map.of(new TopicPartition(name, 0), new OffsetAndMetadata(0)));
 
-      assertThat(get("/group/$").at("/partitions/0/lag_ms").asLong()).isEqualTo(5_000);
+      assertThat(get("/group/$").at("/partitions/0/lag_ms").asLong()).isEqualTo(120_000);
+      awaitProblem("group_lagging", api, name);
     }
   }
 

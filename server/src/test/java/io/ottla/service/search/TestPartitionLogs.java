@@ -100,7 +100,7 @@ public final class TestPartitionLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public OptionalLong appendedByMs(UUID topicId, int partition, long offset, long afterMs) {
+  public OptionalLong appendedByMs(UUID topicId, int partition, long offset) {
     throw new UnsupportedOperationException();
   }
 

@@ -24,10 +24,10 @@ class AppendTimesTest {
 
       int earlier = offset - random.nextInt(Math.min(offset + 1, 1 << random.nextInt(13)));
       long ageMs = nowMs - appendedMs[earlier];
-      assertThat(nowMs - times.appendedByMs(earlier, 0).orElseThrow())
+      assertThat(nowMs - times.appendedByMs(earlier).orElseThrow())
           .isBetween(ageMs - Math.max(1024, ageMs / 4), ageMs);
     }
-    assertThat(times.appendedByMs(appendedMs.length, 0)).isEmpty();
+    assertThat(times.appendedByMs(appendedMs.length)).isEmpty();
   }
 
   @Test
@@ -48,7 +48,7 @@ class AppendTimesTest {
     }
 
     assertThat(times.marks()).hasSizeLessThan(80);
-    assertThat(new AppendTimes(times.marks()).appendedByMs(5000, 0))
-        .isEqualTo(times.appendedByMs(5000, 0));
+    assertThat(new AppendTimes(times.marks()).appendedByMs(5000))
+        .isEqualTo(times.appendedByMs(5000));
   }
 }

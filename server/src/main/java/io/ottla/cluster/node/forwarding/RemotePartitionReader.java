@@ -368,8 +368,7 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   @Override
-  public OptionalLong appendedByMs(UUID topicId, int partition, long offset, long afterMs)
-      throws IOException {
-    return query(new AppendTime(new PartitionId(topicId, partition), offset, afterMs));
+  public OptionalLong appendedByMs(UUID topicId, int partition, long offset) throws IOException {
+    return query(new AppendTime(new PartitionId(topicId, partition), offset));
   }
 }

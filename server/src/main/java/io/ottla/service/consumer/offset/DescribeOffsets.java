@@ -37,9 +37,6 @@ import java.util.function.Function;
 
 /** Describes the positions, committed offsets and lag of consumers and groups. Thread-safe. */
 public final class DescribeOffsets {
-  /** How long a Kafka consumer may take to look up where it starts, once it has its partitions. */
-  private static final long START_LOOKUP_MS = 10_000;
-
   private final TopicResolver resolver;
   private final ConsumerLookup consumerLookup;
   private final GroupCoordinators coordinators;
@@ -235,46 +232,19 @@ public final class DescribeOffsets {
         offsets.logEndOffset(),
         offsets.lastStableOffset(),
         lag,
-        lag.equals(OptionalLong.of(0))
-            ? lag
-            : waitMs(
-                leaders,
-                group,
-                partition,
-                lagStartOffset,
-                lag.isPresent() ? Long.MIN_VALUE : startedByMs(group, partition, offsets)));
+        lag.orElse(0) > 0 ? waitMs(leaders, group, partition, lagStartOffset) : lag);
   }
 
-  /**
-   * Returns the guarded time after which every new event is for a group's consumers, wherever they
-   * have started. That is never while a transaction is open, whose events they cannot commit yet.
-   */
-  private static long startedByMs(Group group, TopicPartition partition, LogOffsets offsets) {
-    return group.members().values().stream()
-        .filter(member -> member.active() && offsets.lastStableOffset() == offsets.logEndOffset())
-        .mapToLong(
-            member -> Math.max(member.sinceMs(), group.dueSinceMs(partition)) + START_LOOKUP_MS)
-        .min()
-        .orElse(Long.MAX_VALUE);
-  }
-
-  /**
-   * Returns how long the first event from an offset on that was stored after a time has waited for
-   * a group. Empty if there is none, or if its leader cannot be asked.
-   */
+  /** Returns how long an event has waited for a group, or empty if its leader cannot be asked. */
   private static OptionalLong waitMs(
-      LeaderOffsets leaders, Group group, TopicPartition partition, long offset, long afterMs) {
+      LeaderOffsets leaders, Group group, TopicPartition partition, long offset) {
     Optional<PartitionReader> reader = reader(leaders, partition);
     if (reader.isEmpty()) {
       return OptionalLong.empty();
     }
     GuardedClock clock = leaders.cluster().clock();
-
     try {
-      return reader
-          .get()
-          .appendedByMs(partition.topicId(), partition.partition(), offset, afterMs)
-          .stream()
+      return reader.get().appendedByMs(partition.topicId(), partition.partition(), offset).stream()
           .map(appendedMs -> clock.ageOriginMs(Math.max(appendedMs, group.dueSinceMs(partition))))
           .map(sinceMs -> Math.max(0, clock.millis() - sinceMs))
           .findAny();

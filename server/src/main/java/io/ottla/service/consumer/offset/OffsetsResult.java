@@ -16,8 +16,7 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
    *     instead of a committed offset that is missing or below it. Empty if there are events, and
    *     it is unknown where the group starts
    * @param lagMs how long the oldest uncommitted event has waited; 0 if there is no lag, and empty
-   *     if it is unknown. Without a {@code lag}, only the events count that were stored after the
-   *     consumers had started
+   *     if it is unknown
    */
   public record PartitionProgress(
       String topic,

@@ -8032,7 +8032,7 @@ components:
                   first_at: {type: string, format: date-time}
                   last_at: {type: string, format: date-time}
         lag: {description: 'The sum of the known lags, in events; `null` if none is known', type: [integer, 'null'], format: int64}
-        lag_ms: {description: The maximum `lag_ms` of the partitions; `null` if unknown, type: [integer, 'null'], format: int64}
+        lag_ms: {description: The maximum `lag_ms` of the partitions with a `lag`; `null` if unknown, type: [integer, 'null'], format: int64}
         offsets_topic: {x-stability: experimental, description: The internal topic that stores the group's committed offsets, type: string}
         offsets_partition: {x-stability: experimental, type: integer}
 
