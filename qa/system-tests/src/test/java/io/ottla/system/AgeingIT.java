@@ -66,7 +66,7 @@ class AgeingIT {
   void heapIsFlatWithTheStandardProfile() throws Exception {
     memoryMib = 1024;
 
-    heapIsFlatUpToTenGigabytes();
+    assertHeapIsFlat(1_000 * MEGABYTE, 10_000 * MEGABYTE, 1 << 20);
   }
 
   /** At startup, each of the nine replicas reads its own copy of the journal. */
