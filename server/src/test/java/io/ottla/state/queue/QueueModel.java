@@ -67,6 +67,12 @@ public final class QueueModel implements Runnable {
   private long isolatedLease;
   private long isolatedUntilMs;
 
+  /**
+   * The first wrong outcome. It is thrown only at the end, because a lost or revived job has a
+   * wrong outcome too, which would hide the invariant that names the cause.
+   */
+  private AssertionError wrongOutcome;
+
   private static final class EventState {
     int deliveries;
 
@@ -136,6 +142,9 @@ public final class QueueModel implements Runnable {
       }
     }
     drain();
+    if (wrongOutcome != null) {
+      throw wrongOutcome;
+    }
   }
 
   /** Takes events for the other queue, and rejects its previous ones with a very long reason. */
@@ -352,17 +361,15 @@ public final class QueueModel implements Runnable {
 
   /** An outcome may be unknown only if the other queue has used up the memory. */
   private void checkOutcomes(long first, long end) {
-    for (long offset = first; offset < end; offset++) {
+    for (long offset = first; offset < end && wrongOutcome == null; offset++) {
       long queried = offset;
       JobOutcome reported =
           inspect(view -> view.job(queried)).flatMap(JobStatus::outcome).orElse(null);
       JobOutcome actual = offset < startOffset ? null : events.get((int) offset).outcome;
-      check(
-          reported != JobOutcome.SUCCEEDED || actual == JobOutcome.SUCCEEDED,
-          "outcomes: a job that was not accepted is reported as succeeded");
-      check(
-          reported == actual || (reported == JobOutcome.UNKNOWN && actual != null && seed % 8 == 0),
-          "outcomes: an outcome is wrong or was forgotten");
+      boolean mayBeUnknown = actual != null && seed % 8 == 0;
+      if (reported != actual && !(reported == JobOutcome.UNKNOWN && mayBeUnknown)) {
+        wrongOutcome = violation("outcomes: a job is reported as " + reported + ", not " + actual);
+      }
     }
   }
 
@@ -502,9 +509,13 @@ public final class QueueModel implements Runnable {
     }
   }
 
-  private void check(boolean condition, String violation) {
+  private void check(boolean condition, String message) {
     if (!condition) {
-      throw new AssertionError(violation + "; seed " + seed + ", " + rules);
+      throw violation(message);
     }
+  }
+
+  private AssertionError violation(String message) {
+    return new AssertionError(message + "; seed " + seed + ", " + rules);
   }
 }
