@@ -90,7 +90,8 @@ public final class ValueDecoder {
       return id;
     }
     String text = StandardCharsets.UTF_8.decode(key.duplicate()).toString();
-    return TextKeys.isPlain(text) && text.indexOf('\uFFFD') < 0 ? TEXT_KEY : BINARY_KEY;
+    boolean isText = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)).equals(key);
+    return isText && TextKeys.isPlain(text) ? TEXT_KEY : BINARY_KEY;
   }
 
   /** Returns whether the key or the value {@link #isFramed}. */

@@ -3,6 +3,7 @@ package io.ottla.cluster.maintenance;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.content.filter.EventContent;
 import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.ErasureDelay;
 import io.ottla.state.datagroup.ErasurePlanner;
@@ -122,7 +123,7 @@ final class KeyEraser {
       DataGroup group, PartitionReplica replica, List<Target> targets) throws IOException {
     SchemaRegistry schemas = cluster.schemas();
     return switch (ErasurePlanner.nextStep(
-        replica, key -> ValueDecoder.encodingOf(schemas, key), targets)) {
+        replica, key -> ValueDecoder.encodingOf(schemas, key), EventContent::avroString, targets)) {
       case Step.AwaitTransaction() -> Optional.of(ErasureDelay.OPEN_TRANSACTION);
       case Step.Advance(var command) -> delayUnless(SegmentRewrite.submit(group, command));
       case Step.Roll(var command) -> {

@@ -112,16 +112,19 @@ public final class EventContent {
    */
   Optional<Object> undecodedKeyText() {
     ByteBuffer stored = record.key();
-    if (stored == null
-        || record.decodedKey() instanceof DecodedValue.AsJson
-        || WireFormat.schemaId(stored).orElse(0) <= 0) {
+    return stored == null || record.decodedKey() instanceof DecodedValue.AsJson
+        ? Optional.empty()
+        : avroString(stored).map(CelValues::ofBytes);
+  }
+
+  /** Returns a view of the text of a key that is any schema id, followed by one Avro string. */
+  public static Optional<ByteBuffer> avroString(ByteBuffer stored) {
+    if (WireFormat.schemaId(stored).orElse(0) <= 0) {
       return Optional.empty();
     }
     ByteBuffer text = WireFormat.payload(stored);
     try {
-      return Varint.read(text) == text.remaining()
-          ? Optional.of(CelValues.ofBytes(text))
-          : Optional.empty();
+      return Varint.read(text) == text.remaining() ? Optional.of(text) : Optional.empty();
     } catch (CorruptBatchException e) {
       return Optional.empty();
     }

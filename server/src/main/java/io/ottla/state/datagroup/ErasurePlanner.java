@@ -15,12 +15,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Plans the next step of all running erasures by key in one partition, by scanning its log. Single
@@ -49,6 +52,7 @@ public final class ErasurePlanner {
 
   private final PartitionReplica replica;
   private final ToIntFunction<ByteBuffer> schemaIds;
+  private final Function<ByteBuffer, Optional<ByteBuffer>> texts;
   private final Run run;
   private final List<Target> targets;
 
@@ -59,6 +63,9 @@ public final class ErasurePlanner {
 
   /** The first offset of a retained, committed key with each schema id. */
   private final Map<Integer, Long> firstOffsets = new HashMap<>();
+
+  /** The erasures that have the text of a retained, committed key. */
+  private final Set<UUID> withRetainedText = new HashSet<>();
 
   private final RetainedOffsets.Builder retained;
   private boolean hasMatch;
@@ -110,10 +117,12 @@ public final class ErasurePlanner {
   private ErasurePlanner(
       PartitionReplica replica,
       ToIntFunction<ByteBuffer> schemaIds,
+      Function<ByteBuffer, Optional<ByteBuffer>> texts,
       Run run,
       List<Target> targets) {
     this.replica = replica;
     this.schemaIds = schemaIds;
+    this.texts = texts;
     this.run = run;
     this.targets = targets;
     this.retained = new RetainedOffsets.Builder(run.firstOffset());
@@ -207,11 +216,15 @@ public final class ErasurePlanner {
    * Plans the next step. Blocks while it reads a run, from the disk or from the bucket.
    *
    * @param schemaIds returns the encoding of a key, as in {@link Erasure#keySchemaIds}
+   * @param texts returns the text inside an encoded key, by which a read would find it
    * @param targets at least one, oldest first
    * @throws CorruptBatchException if a batch is corrupt or cannot be decoded
    */
   public static Step nextStep(
-      PartitionReplica replica, ToIntFunction<ByteBuffer> schemaIds, List<Target> targets)
+      PartitionReplica replica,
+      ToIntFunction<ByteBuffer> schemaIds,
+      Function<ByteBuffer, Optional<ByteBuffer>> texts,
+      List<Target> targets)
       throws IOException {
     long fromOffset = targets.getFirst().fromOffset();
     Run run = runAt(replica, fromOffset);
@@ -228,7 +241,7 @@ public final class ErasurePlanner {
         keyCount += target.keys().size();
       }
     }
-    return new ErasurePlanner(replica, schemaIds, run, included)
+    return new ErasurePlanner(replica, schemaIds, texts, run, included)
         .plan(Math.max(fromOffset, run.firstOffset()));
   }
 
@@ -292,10 +305,14 @@ public final class ErasurePlanner {
       retained.retain(removedTo); // Queues count the removed offsets, so these must exclude gaps.
     }
     ByteBuffer key = record.hasKey() ? record.key() : null;
-    Target target = key == null ? null : findTarget(key, record.offset());
-    if (target == null) {
+    List<UUID> erasures = key == null ? List.of() : findErasures(key, record.offset());
+    if (erasures.isEmpty()) {
       if (key != null && !isAborted) {
         firstOffsets.putIfAbsent(schemaIds.applyAsInt(key), record.offset());
+        texts
+            .apply(key)
+            .map(text -> findErasures(text, record.offset()))
+            .ifPresent(withRetainedText::addAll);
       }
       retained.retain(record.offset());
       return true;
@@ -305,21 +322,22 @@ public final class ErasurePlanner {
     }
     hasMatch = true;
     removedTo = record.offset() + 1;
-    erasedEvents.merge(target.id(), isAborted ? 0L : 1L, Long::sum);
+    erasedEvents.merge(erasures.getFirst(), isAborted ? 0L : 1L, Long::sum);
     return true;
   }
 
-  /** Returns an erasure that covers a record, or null if none does. */
-  private @Nullable Target findTarget(ByteBuffer key, long offset) {
+  /** Returns the erasures that cover a key at an offset. */
+  private List<UUID> findErasures(ByteBuffer key, long offset) {
+    List<UUID> found = new ArrayList<>();
     for (var ofSalt : byDigest.entrySet()) {
       KeyDigests.Digest digest = KeyDigests.digest(ofSalt.getKey(), key);
       for (Target target : ofSalt.getValue().getOrDefault(digest, List.of())) {
         if (offset < target.endOffset()) {
-          return target;
+          found.add(target.id());
         }
       }
     }
-    return null;
+    return found;
   }
 
   private Map<UUID, ErasureProgress> progressUpTo(long offset) {
@@ -332,7 +350,8 @@ public final class ErasurePlanner {
           new ErasureProgress(
               Math.min(offset, target.endOffset()),
               erasedEvents.getOrDefault(target.id(), 0L),
-              others.values().stream().anyMatch(first -> first < target.endOffset()),
+              withRetainedText.contains(target.id())
+                  || others.values().stream().anyMatch(first -> first < target.endOffset()),
               0));
     }
     return progress;

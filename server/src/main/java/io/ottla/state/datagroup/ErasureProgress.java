@@ -6,7 +6,7 @@ package io.ottla.state.datagroup;
  * @param nextOffset no record below this offset has one of its keys any longer
  * @param erasedEvents the number of committed records that it has removed
  * @param hasOtherKeyEncodings whether it has retained a committed record whose key is encoded
- *     unlike all of its own
+ *     unlike all of its own, or is one of its own as an Avro string
  * @param hiddenBelow no record below this offset may be read until {@code nextOffset} has reached
  *     it, because a restore has brought back records that were erased. Otherwise 0
  */

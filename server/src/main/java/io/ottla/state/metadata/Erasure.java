@@ -21,7 +21,7 @@ import java.util.UUID;
  * @param changedAtMs the guarded time at which it began to run or, later, was completed
  * @param erasedEvents the count at its completion, or 0. Until then, the data groups count
  * @param hasOtherKeyEncodings whether it has retained events whose keys have none of those
- *     encodings, and so could not match. Like the count, this is set at its completion
+ *     encodings, or are its own keys as Avro strings. Like the count, this is set at its completion
  * @param rollbacks the unclean recoveries that preceded its completion
  */
 public record Erasure(

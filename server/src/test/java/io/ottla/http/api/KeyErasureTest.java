@@ -143,6 +143,31 @@ class KeyErasureTest {
     }
   }
 
+  @Test
+  void erasureIsPartialWhileAReadByOneOfItsKeysFindsAnEvent() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "none");
+      String first = publishKey(topic, 7);
+      String second = publishKey(topic, 8);
+      String request = "'keys':['%s'],'keys_base64':['%s']";
+
+      assertThat(erase(topic, request.formatted("u42", first))).isEqualTo("1 erased, partial");
+      assertThat(erase(topic, request.formatted("u43", first))).isEqualTo("0 erased, completed");
+      assertThat(erase(topic, request.formatted("u42", second))).isEqualTo("1 erased, completed");
+      assertThat(topic.get("/events?topic=t&key=u42").required("events")).isEmpty();
+    }
+  }
+
+  @Test
+  void keyWithAReplacementCharacterIsText() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "none");
+      topic.send("POST", "/events", "{'topic':'t','key':'j\\ufffdrg','value':1}").ok(201);
+
+      assertThat(erase(topic, "'keys':['u42']")).isEqualTo("0 erased, completed");
+    }
+  }
+
   /** A number or a random UUID may look like a key with a schema id, or like text. */
   @Test
   void erasureAmongBinaryKeysIsCompletedOnlyWithABinaryKey() throws IOException {

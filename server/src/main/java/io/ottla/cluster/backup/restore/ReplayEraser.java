@@ -1,6 +1,7 @@
 package io.ottla.cluster.backup.restore;
 
 import io.ottla.cluster.api.ValueDecoder;
+import io.ottla.content.filter.EventContent;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceException;
 import io.ottla.state.datagroup.CommandResult;
@@ -146,7 +147,11 @@ final class ReplayEraser {
     Step step;
     try {
       step =
-          ErasurePlanner.nextStep(replica, key -> ValueDecoder.encodingOf(schemas, key), targets);
+          ErasurePlanner.nextStep(
+              replica,
+              key -> ValueDecoder.encodingOf(schemas, key),
+              EventContent::avroString,
+              targets);
     } catch (CorruptBatchException e) {
       if (mustFinish) {
         throw e;

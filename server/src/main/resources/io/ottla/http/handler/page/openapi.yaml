@@ -6484,7 +6484,7 @@ components:
         state:
           description: |
             Once it is `completed`, no read returns the events. It ends as `partial` instead if events remain whose keys are encoded unlike
-            all requested keys, and may be the same keys. It is `running` again while a restored cluster repeats it.
+            all requested keys, or are those keys as Avro strings. It is `running` again while a restored cluster repeats it.
           type: string
           x-extensible-enum: [running, completed, partial]
         requested_at: {type: string, format: date-time}
