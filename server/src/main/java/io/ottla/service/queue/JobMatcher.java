@@ -6,8 +6,11 @@ import io.ottla.cluster.api.ValueDecoder.SchemaProvider;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
+import io.ottla.content.filter.ReadFilter;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.storage.record.StoredRecord;
+import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
  * Evaluates a queue's filter for one request. The readers of all partitions share an instance, and
@@ -29,6 +32,17 @@ final class JobMatcher {
   /** Returns whether the request must not examine further jobs. */
   boolean isLimitReached() {
     return decoder.isParseLimitReached();
+  }
+
+  /** Returns whether a read by a key would find a record. May block. */
+  boolean hasKey(ByteBuffer key, StoredRecord record) throws LeaderCallException {
+    ReadFilter read = ReadFilter.NONE.withKey(Optional.of(key));
+    try {
+      return decoder.decodeForFilter(
+          record, read.usesKey(), /* needsValue= */ false, read::matchesKey);
+    } finally {
+      throttle.release();
+    }
   }
 
   /** Returns whether a record matches. May block. */

@@ -140,7 +140,7 @@ final class JobSearch {
 
   private boolean matches(JobReader reader, StoredRecord record) throws IOException {
     String topic = reader.partition.topic().name();
-    return (selector.key().isEmpty() || selector.key().get().equals(record.key()))
+    return (selector.key().isEmpty() || reader.matcher.hasKey(selector.key().get(), record))
         && (selector.filter().isEmpty()
             || reader.matcher.matches(selector.filter().get(), topic, record));
   }

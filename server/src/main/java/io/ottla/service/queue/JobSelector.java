@@ -61,7 +61,7 @@ public sealed interface JobSelector {
    * millions, so {@link MatchingJobs} handles them in pages.
    *
    * @param state a {@linkplain JobState#isTracked tracked} state
-   * @param key the stored bytes of the event's key; must not be modified
+   * @param key selects the events that a read by this key finds; must not be modified
    * @param filter must match the event. One that fails on an event does not select it
    * @param error text that the job's {@linkplain Job#lastError last error} contains, with or
    *     without {@linkplain ErrorGroup#mask masking}

@@ -168,6 +168,35 @@ class KeyErasureTest {
     }
   }
 
+  @Test
+  void keySelectsTheJobsOfTheEventsThatAReadByItFinds() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "none");
+      topic.send("POST", "/queue", "{'name':'q','topics':['t']}").ok(201);
+      String foreign = publishKey(topic, 7);
+      publishKey(topic, register(topic, "com.example.UserId", "string"));
+      String path = "/registry/c/subjects/com.example.JsonId/versions";
+      JsonNode json = topic.send("POST", path, "{'schemaType':'JSON','schema':'true'}").ok(200);
+      String event = "{'topic':'t','key':'u42','value':1,'key_schema_id':" + json.get("id") + "}";
+      topic.send("POST", "/events", event).ok(201);
+      topic.publish(1, 1);
+
+      assertThat(topic.get("/events?topic=t&key=u42").required("events")).hasSize(3);
+      assertThat(cancel(topic, "'key':'u4'")).isZero();
+      assertThat(cancel(topic, "'key_base64':'" + foreign + "','dry_run':true")).isEqualTo(1);
+      assertThat(cancel(topic, "'key':'u42','filter':'value == 2'")).isZero();
+      assertThat(cancel(topic, "'key':'u42'")).isEqualTo(3);
+    }
+  }
+
+  private static long cancel(ErasableTopic topic, String fields) {
+    return topic
+        .send("POST", "/queue/q/cancel", "{" + fields + "}")
+        .ok(200)
+        .required("count")
+        .asLong();
+  }
+
   /** A number or a random UUID may look like a key with a schema id, or like text. */
   @Test
   void erasureAmongBinaryKeysIsCompletedOnlyWithABinaryKey() throws IOException {
