@@ -11,6 +11,7 @@ import io.ottla.content.schema.SchemaViolationException;
 import io.ottla.content.schema.WireFormat;
 import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.HeldBatches;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
@@ -55,15 +56,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ValueValidator {
   /**
-   * Bounds the validations that hold a part of a batch while they wait for a processor or a schema:
-   * up to four with the default heap.
+   * Bounds the validations that hold a part of a batch while they wait for a processor or a schema.
    */
   private static final FairPermits MEMORY_PERMITS =
       new FairPermits(
-          Math.clamp(
-              Runtime.getRuntime().maxMemory() / (120 << 20),
-              1,
-              Runtime.getRuntime().availableProcessors()));
+          Math.min(HeldBatches.VALIDATIONS.permits(), Runtime.getRuntime().availableProcessors()));
 
   private static final int MAX_RECORDS_WITHOUT_PERMIT = 4096;
 

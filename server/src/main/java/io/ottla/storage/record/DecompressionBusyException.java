@@ -2,6 +2,7 @@ package io.ottla.storage.record;
 
 import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.HeldBatches;
 import java.io.IOException;
 import java.time.Duration;
 
@@ -16,10 +17,8 @@ public final class DecompressionBusyException extends IOException {
 
   /**
    * The right to wait for memory with a batch. Owners take turns, however many readers each has.
-   * There are four with the default heap, and two with the smallest.
    */
-  private static final FairPermits TURNS =
-      new FairPermits(Math.clamp(Runtime.getRuntime().maxMemory() / (60 << 20), 1, 4));
+  private static final FairPermits TURNS = new FairPermits(HeldBatches.WAITING_READERS.permits());
 
   /** When the thread that has a turn stops waiting, by {@link System#nanoTime}. */
   private static final ScopedValue<Long> DEADLINE_NANOS = ScopedValue.newInstance();

@@ -6,6 +6,7 @@ import io.ottla.cluster.maintenance.scan.QueueFilters.CompiledRules;
 import io.ottla.content.filter.EventContent;
 import io.ottla.content.filter.Filter;
 import io.ottla.content.filter.FilterThrottle;
+import io.ottla.platform.memory.HeldBatches;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
@@ -46,12 +47,9 @@ final class ScanPass {
   /** One thread scans all partitions of a data group, so it must not wait for the bucket. */
   private static final ReadTarget TARGET = ReadTarget.HEAP.withoutWaiting();
 
-  /**
-   * The scans of all data groups that may hold a batch and one of its parts: seven with the default
-   * heap, and one with the smallest. A thread acquires this before any other permit or memory.
-   */
+  /** Shared by all data groups. A thread acquires this before any other permit or memory. */
   private static final Semaphore READ_PERMITS =
-      new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() / (70 << 20), 1, 1024), true);
+      new Semaphore(HeldBatches.QUEUE_SCANS.permits(), true);
 
   /** Bounds the size of the command. Each match, run of errors and queue that has left counts. */
   private static final int MAX_RESULTS = 5000;

@@ -4,6 +4,7 @@ import io.ottla.cluster.api.KeyIndex;
 import io.ottla.content.filter.Filter.Verdict;
 import io.ottla.content.filter.ReadFilter;
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.HeldBatches;
 import io.ottla.security.authentication.QuotaTracker;
 import io.ottla.security.authorization.EndUserPermits;
 import io.ottla.security.authorization.Permissions;
@@ -23,20 +24,13 @@ public final class FilteredScans {
   /** The default of {@link #timeLimit}. */
   public static final Duration DEFAULT_TIME_LIMIT = Duration.ofSeconds(1);
 
-  /**
-   * Bounds the memory of batches that have been read and are waiting for a processor. It is 16 with
-   * the default heap, and two with the smallest.
-   */
-  private static final int MAX_CONCURRENT_LOG_READS =
-      Math.clamp((Runtime.getRuntime().maxMemory() - (90 << 20)) / (24 << 20), 2, 16);
-
   /** Allows 4,000 passes without a match per second. */
   private static final long EMPTY_PASS_INTERVAL_NANOS = Duration.ofMillis(1).toNanos() / 4;
 
   private static final long MAX_EMPTY_PASS_DELAY_NANOS = Duration.ofMillis(500).toNanos();
 
   private final Duration timeLimit;
-  private final FairPermits logReadPermits = new FairPermits(MAX_CONCURRENT_LOG_READS);
+  private final FairPermits logReadPermits = new FairPermits(HeldBatches.FILTERED_READS.permits());
   private final EndUserPermits endUserPermits = new EndUserPermits();
   private final AtomicLong nextEmptyPassNanos = new AtomicLong(System.nanoTime());
   private final Map<Verdict, LongAdder> evaluations = new EnumMap<>(Verdict.class);

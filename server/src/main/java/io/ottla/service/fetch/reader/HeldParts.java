@@ -1,6 +1,7 @@
 package io.ottla.service.fetch.reader;
 
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.HeldBatches;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import java.time.Duration;
@@ -11,10 +12,7 @@ import java.util.function.Supplier;
  * evaluate a filter, and have no reservation for it. Thread-safe.
  */
 public final class HeldParts {
-  /** Eight with the default heap. */
-  private static final FairPermits PERMITS =
-      new FairPermits(Math.clamp(Runtime.getRuntime().maxMemory() / (60 << 20), 2, 8));
-
+  private static final FairPermits PERMITS = new FairPermits(HeldBatches.JOB_READS.permits());
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private HeldParts() {}
