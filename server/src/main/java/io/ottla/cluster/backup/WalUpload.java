@@ -29,12 +29,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /**
- * Copies ranges of the local leaders' journals into WAL objects. Holds about 32 MiB, however long
- * the ranges are. It ends after about 64 MiB, in equal shares for the groups, so that all journals
- * are released in turn while a backlog is uploaded. Single use; not thread-safe.
+ * Copies ranges of the local leaders' journals into WAL objects. Holds about 32 MiB, or less with a
+ * small heap, however long the ranges are. It ends after about 64 MiB, in equal shares for the
+ * groups, so that all journals are released in turn while a backlog is uploaded. Single use; not
+ * thread-safe.
  */
 final class WalUpload {
-  private static final int OBJECT_BYTES = 4 << 20;
+  private static final int OBJECT_BYTES =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 128, 1, 4 << 20);
   private static final int PARALLEL_UPLOADS = 4;
   private static final long MAX_BYTES = 64L << 20;
 
@@ -158,7 +160,7 @@ final class WalUpload {
     if (bytes.size() >= OBJECT_BYTES) {
       endRange(group, entry.index());
       seal();
-      if (sealed.size() == PARALLEL_UPLOADS) {
+      if (sealedBytes() >= (long) PARALLEL_UPLOADS * OBJECT_BYTES) {
         flush();
       }
     }
@@ -174,6 +176,10 @@ final class WalUpload {
       afterIndex = lastIndex;
       rangeStartBytes = bytes.size();
     }
+  }
+
+  private long sealedBytes() {
+    return sealed.stream().mapToLong(object -> object.content().sizeBytes()).sum();
   }
 
   private void seal() {

@@ -33,7 +33,8 @@ public record RestoreChain(
     ArchiveMemory memory)
     implements AutoCloseable {
   private static final int ANCESTOR_HEAP_BYTES = 32;
-  private static final long READ_AHEAD_BYTES = 16 << 20;
+  private static final long READ_AHEAD_BYTES =
+      Math.min(16 << 20, Runtime.getRuntime().maxMemory() / 32);
 
   /**
    * Reads the ancestors of a restore point, as far back as its snapshots. Reads no other object.
