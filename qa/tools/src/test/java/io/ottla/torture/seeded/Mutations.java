@@ -100,7 +100,7 @@ public final class Mutations {
 
   /** Selects the queue partitions that have a dead letter. */
   public static boolean shouldStall(Object view) {
-    boolean selected = ((QueueView) view).counts().dead() > 0;
+    boolean selected = ((QueueView) view).countJobsBelow(Long.MAX_VALUE).dead() > 0;
     if (selected) {
       markFired();
     }
