@@ -11,6 +11,7 @@ import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.system.matrix.RawKafkaClient;
 import io.ottla.testkit.Api;
+import io.ottla.testkit.BucketDirectories;
 import io.ottla.testkit.FreePorts;
 import io.ottla.testkit.HangTimeout;
 import io.ottla.testkit.LineStream;
@@ -55,6 +56,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -83,7 +86,7 @@ class HostileEventsIT {
   private static final List<String> CODECS = List.of("gzip", "snappy", "lz4", "zstd");
 
   /** The uncompressed sizes of a batch that limits.md gives for the smallest and default memory. */
-  private static final int SMALL_SERVER_BATCH_BYTES = 10 << 20;
+  private static final int SMALL_SERVER_BATCH_BYTES = 2 << 20;
 
   private static final int DEFAULT_BATCH_BYTES = 32 << 20;
 
@@ -111,7 +114,8 @@ class HostileEventsIT {
     var tokens = new Tokens(new TokenFile(new SystemDisk(), tokenFile), InstantSource.system());
     adminToken = tokens.create("admin", Permissions.ALL, Optional.empty()).secret().reveal();
     Path config = directory.resolve("ottla.yaml");
-    Files.writeString(config, "filters:\n  all: " + FILTER + "\n");
+    BucketDirectories.initialize(directory.resolve("bucket"));
+    Files.writeString(config, "bucket: bucket\nfilters:\n  all: " + FILTER + "\n");
     launch();
     ObjectNode grant = Api.object().put("name", "end-user");
     grant.putArray("grants").add("read:*?all");
@@ -161,6 +165,15 @@ class HostileEventsIT {
     SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
     kill();
     launch();
+  }
+
+  /** Restarts with the default memory, which accepts larger batches. */
+  private void restartWithDefaultMemory() throws Exception {
+    kill();
+    var arguments = "--port 0 --kafka-port 0 --data-dir data --token-file tokens.json".split(" ");
+    var command = new TestServer(directory).command(arguments);
+    connect(
+        ServerProcess.start(command.withArguments("--config", "ottla.yaml"), HangTimeout.DURATION));
   }
 
   private void kill() throws Exception {
@@ -258,77 +271,67 @@ class HostileEventsIT {
         event -> assertThat(event.path("header_list").size()).isEqualTo(10_000));
   }
 
-  @Test
-  void largestInputsOfEveryKindPassThroughEveryReaderAtOnce() throws Exception {
-    createCluster(1);
-    List<Callable<?>> clients = new ArrayList<>();
-    createTopic("expanding");
-    byte[] framed = framed(DECODABLE_ITEMS);
-    publish("expanding", event -> event.put("key_base64", framed).put("value_base64", framed));
-    clients.addAll(readersOf("expanding").values());
+  @ParameterizedTest
+  @ValueSource(ints = {SMALL_SERVER_BATCH_BYTES, DEFAULT_BATCH_BYTES})
+  void largestInputsOfEveryKindPassThroughEveryReaderAtOnce(int storedBatchBytes) throws Exception {
+    createCluster(3);
+    restartWithDefaultMemory();
     createValidatingTopic("validating");
     for (String codec : CODECS) {
-      createTopic(codec);
-      MemoryRecords batch = largestBatch(codec, SMALL_SERVER_BATCH_BYTES);
-      assertThat(produce(codec, batch)).containsExactly(Errors.NONE);
-      assertThat(produce(codec, largestBatch(codec, SMALL_SERVER_BATCH_BYTES + 100_000)))
-          .containsExactly(Errors.MESSAGE_TOO_LARGE);
-      clients.addAll(readersOfBatches(codec));
-      for (String topic : List.of(codec, codec, "validating")) {
-        clients.add(() -> await().until(() -> produce(topic, batch), Set.of(Errors.NONE)::equals));
+      MemoryRecords batch = largestBatch(codec, storedBatchBytes);
+      for (String prefix : List.of("", "compacted-", "new-")) {
+        createTopic(prefix + codec);
       }
-    }
-
-    runAtOnce(clients);
-
-    restart();
-    assertBatchesAreReadable();
-  }
-
-  @Test
-  void largestBatchesOfTheDefaultMemoryPassThroughEveryReaderOfTheSmallestAtOnce()
-      throws Exception {
-    createCluster(3);
-    kill();
-    var arguments = "--port 0 --kafka-port 0 --data-dir data --token-file tokens.json".split(" ");
-    var command = new TestServer(directory).command(arguments);
-    connect(
-        ServerProcess.start(command.withArguments("--config", "ottla.yaml"), HangTimeout.DURATION));
-    for (String codec : CODECS) {
-      createTopic(codec);
-      MemoryRecords batch = largestBatch(codec, DEFAULT_BATCH_BYTES);
-      await().until(() -> produce(codec, batch), Set.of(Errors.NONE)::equals);
+      for (String topic :
+          List.of(codec, "compacted-" + codec, "compacted-" + codec, "validating")) {
+        produceUntilStored(topic, batch);
+      }
     }
     kill();
     launch();
-    List<Callable<?>> clients = new ArrayList<>();
+    createTopic("expanding");
+    byte[] framed = framed(DECODABLE_ITEMS);
+    publish("expanding", event -> event.put("key_base64", framed).put("value_base64", framed));
+    List<Callable<?>> clients = new ArrayList<>(readersOf("expanding").values());
+    clients.add(restoreOf("validating", storedBatchBytes));
     for (String codec : CODECS) {
       clients.addAll(readersOfBatches(codec));
-      createTopic("new-" + codec);
+      clients.add(() -> compact("compacted-" + codec));
       MemoryRecords batch = largestBatch(codec, SMALL_SERVER_BATCH_BYTES);
+      MemoryRecords tooLarge = largestBatch(codec, SMALL_SERVER_BATCH_BYTES + 100_000);
+      await()
+          .until(() -> produce("new-" + codec, tooLarge), Set.of(Errors.MESSAGE_TOO_LARGE)::equals);
       clients.add(() -> produceRepeatedly("new-" + codec, batch));
+      clients.add(() -> produceRepeatedly("validating", batch));
     }
 
     runAtOnce(clients);
 
-    assertBatchesAreReadable();
+    assertBatchesAreReadable(storedBatchBytes);
+    restart();
+    assertBatchesAreReadable(storedBatchBytes);
+  }
+
+  private void produceUntilStored(String topic, MemoryRecords batch) {
+    await().until(() -> produce(topic, batch), Set.of(Errors.NONE)::equals);
   }
 
   /** Fills the memory for requests and for the latest entries of the journals. */
   private boolean produceRepeatedly(String topic, MemoryRecords batch) {
     for (int i = 0; i < 5; i++) {
-      await().until(() -> produce(topic, batch), Set.of(Errors.NONE)::equals);
+      produceUntilStored(topic, batch);
     }
     return true;
   }
 
   /** Readers may be rejected during the load, but not after it. */
-  private void assertBatchesAreReadable() throws Exception {
+  private void assertBatchesAreReadable(int batchBytes) throws Exception {
     for (String codec : CODECS) {
-      assertComplete(awaitEvent(() -> first(api.get("/events?key=small&topic=" + codec))));
+      assertComplete(
+          awaitEvent(() -> first(api.get("/events?key=small&topic=" + codec))), batchBytes);
     }
     for (Reader reader : readersOf(CODECS.getLast()).values()) {
-      assertComplete(awaitEvent(reader));
+      assertComplete(awaitEvent(reader), batchBytes);
     }
   }
 
@@ -337,17 +340,17 @@ class HostileEventsIT {
   }
 
   /** A search returns the newest event, and all other readers the oldest. */
-  private static void assertComplete(JsonNode event) {
+  private static void assertComplete(JsonNode event, int batchBytes) {
     String key = event.path("key").asString();
     assertThat(key.length() + event.path("value").asString().length() + 2)
-        .isEqualTo(Map.of("k", MAX_EVENT_BYTES, "small", 10_000, "last", 10).get(key));
+        .isEqualTo(
+            Map.of("k", largestEventBytes(batchBytes), "small", 10_000, "last", 10).get(key));
   }
 
-  /** Many partitions and a queue on them occupy the heap meanwhile. */
   private void runAtOnce(List<Callable<?>> clients) throws Exception {
-    api.post("/topic", Api.object().put("name", "wide").put("partitions", 450)).expect(201);
-    api.post("/queue", subscription("wide")).expect(201);
-    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+    FullPools.fillState(api);
+    try (var _ = FullPools.stallClients(api, adminToken);
+        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<?> result : clients.stream().map(threads::submit).toList()) {
         result.get();
       }
@@ -367,6 +370,29 @@ class HostileEventsIT {
     return readers;
   }
 
+  /** Starts to compact a topic, and waits until its first event is gone. */
+  private Optional<JsonNode> compact(String topic) throws Exception {
+    ObjectNode change = Api.object();
+    change.putObject("configs").put("cleanup.policy", "compact").put("max.compaction.lag.ms", 1000);
+    api.patch("/topic/" + topic, change).expect(200);
+    return await()
+        .until(
+            () -> first(api.get("/events?partition=0&max_events=1&topic=" + topic)),
+            event -> event.filter(found -> found.get("offset").asInt() > 0).isPresent());
+  }
+
+  /** Returns a client that restores a topic with a schema, whose batches a restore decodes. */
+  private Callable<?> restoreOf(String topic, int batchBytes) throws Exception {
+    String time = api.post("/cluster/main/backup", Api.object()).expect(200).get("time").asString();
+    ObjectNode request = Api.object().put("topics", topic).put("as", "restored").put("at", time);
+    return () -> {
+      api.restore(request).expect(201);
+      assertComplete(
+          awaitEvent(() -> first(api.get("/events?key=small&topic=restored"))), batchBytes);
+      return true;
+    };
+  }
+
   private JsonNode erase(String topic, String key) throws IOException {
     ObjectNode request = Api.object().put("force", true);
     request.putArray("keys").add(key);
@@ -381,17 +407,19 @@ class HostileEventsIT {
   }
 
   /**
-   * Returns a batch within 64 KiB of the given decoded size, and of more than 2 MB as it is sent.
+   * Returns a batch within 64 KiB of the given decoded size, which compresses to almost the limit.
    * It has events of the largest size, and then small ones. All values are JSON strings.
    */
   private static MemoryRecords largestBatch(String codec, int sizeBytes) {
     // Snappy reduces a run of one character only to a twentieth.
-    double randomShare = 2_950_000.0 / sizeBytes - (codec.equals("snappy") ? 0.05 : 0.005);
+    double randomShare =
+        Math.min(1, 2_950_000.0 / sizeBytes - (codec.equals("snappy") ? 0.05 : 0.005));
     var random = new Random(1);
     List<SimpleRecord> records = new ArrayList<>();
     int remainingBytes = sizeBytes;
-    for (; remainingBytes > MAX_EVENT_BYTES; remainingBytes -= MAX_EVENT_BYTES) {
-      records.add(recordOf("k", MAX_EVENT_BYTES, randomShare, random));
+    int eventBytes = largestEventBytes(sizeBytes);
+    for (; remainingBytes > eventBytes; remainingBytes -= eventBytes) {
+      records.add(recordOf("k", eventBytes, randomShare, random));
     }
     for (; remainingBytes > 64 * 1024; remainingBytes -= 10_064) {
       records.add(recordOf("small", 10_000, randomShare, random));
@@ -400,8 +428,12 @@ class HostileEventsIT {
     MemoryRecords batch =
         MemoryRecords.withRecords(
             Compression.of(codec).build(), records.toArray(SimpleRecord[]::new));
-    assertThat(batch.sizeInBytes()).isGreaterThan(2_000_000);
+    assertThat(batch.sizeInBytes()).isGreaterThan(Math.min(2_000_000, sizeBytes / 4 * 3));
     return batch;
+  }
+
+  private static int largestEventBytes(int batchBytes) {
+    return Math.min(MAX_EVENT_BYTES, batchBytes - 100_000);
   }
 
   private static SimpleRecord recordOf(
@@ -452,8 +484,12 @@ class HostileEventsIT {
 
   private void assertDelivered(String topic, Consumer<ObjectNode> fill, Consumer<JsonNode> check)
       throws Exception {
+    SmallestMemory.assertPeakBelow(SmallestMemory.MIB, server);
+    restartWithDefaultMemory();
     createTopic(topic);
     publish(topic, fill);
+    kill();
+    launch();
 
     assertEachReaderGets(topic, check);
   }

@@ -104,6 +104,19 @@ class SmallProfileIT {
   }
 
   @Test
+  void batchAboveTheLimitOfTheProfileIsRejectedWithTheRemedy() throws Exception {
+    ObjectNode batch = Api.object().put("topic", "t");
+    ArrayNode events = batch.putArray("events");
+    for (int event = 0; event < 3; event++) {
+      events.addObject().put("partition", 0).put("value", "x".repeat(710_000));
+    }
+
+    JsonNode problem = api.post("/events", batch).expect(413);
+
+    assertThat(problem.get("detail").asString()).contains("2097152 bytes", "--memory of 1GiB");
+  }
+
+  @Test
   void lineThatCanNeverFitTheRequestMemoryIsSkipped() throws Exception {
     byte[] lines =
         ("{\"value\":\"" + "x".repeat(7_000_000) + "\"}\n{\"value\":1}\n").getBytes(UTF_8);
@@ -133,12 +146,12 @@ class SmallProfileIT {
     return null;
   }
 
-  /** Sends batches of 3.4 MB. Those of all partitions together just fit the request memory. */
+  /** Sends batches of almost 2 MiB, which is the limit of the small profile. */
   private Void publishAndReadBatches(int partition) throws Exception {
     ObjectNode batch = Api.object().put("topic", "t");
     ArrayNode events = batch.putArray("events");
     for (int event = 0; event < 4; event++) {
-      events.addObject().put("partition", partition).put("value", "x".repeat(850_000));
+      events.addObject().put("partition", partition).put("value", "x".repeat(520_000));
     }
     for (int round = 0; round < 16; round++) {
       api.post("/events", batch).expect(201);

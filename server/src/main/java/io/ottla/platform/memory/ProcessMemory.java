@@ -22,6 +22,11 @@ public final class ProcessMemory {
     return heapMib << 20;
   }
 
+  /** Returns whether a heap is one of the small profile, whose setting is below 1 GiB. */
+  public static boolean isSmall(long heapBytes) {
+    return heapBytes < heapBytes(2 * FIXED_BYTES);
+  }
+
   /** Returns a value of the setting, in MiB, with which a process can host this many brokers. */
   public static long mibForBrokers(int brokers) {
     long heapBytes = MemoryBudget.heapBytesForBrokers(brokers);

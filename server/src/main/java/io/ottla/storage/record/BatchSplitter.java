@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *       its bytes, so all replicas agree on whether it is corrupt. Only {@link #prefixOf} leaves
  *       that to its caller.
  *   <li>A thread decompresses more than {@link BatchPart#MAX_HEAP_BYTES} only while it holds {@link
- *       DecodingMemory}. That covers a buffer for the largest new batch, and one part.
+ *       DecodingMemory}. That covers a buffer of {@link Decompressor#BUFFER_BYTES}, and one part.
  *   <li>Copies of a batch share their parts through a cache. The garbage collector may clear any
  *       part, even while the next ones are being added.
  * </ul>
@@ -33,11 +33,10 @@ import org.slf4j.LoggerFactory;
 final class BatchSplitter {
   private static final Logger LOG = LoggerFactory.getLogger(BatchSplitter.class);
 
-  /** Holds at least the largest new batch and its parts. */
+  /** Holds at least a batch that fills the buffer for decompressing, and its parts. */
   private static final long CACHE_BYTES =
       Math.max(
-          Runtime.getRuntime().maxMemory() / 8,
-          DecodedSize.MAX_NEW_RECORDS_BYTES + RecordBatch.MAX_BYTES);
+          Runtime.getRuntime().maxMemory() / 8, Decompressor.BUFFER_BYTES + RecordBatch.MAX_BYTES);
 
   /** An uncompressed batch of this size has one part, so it is not looked up in the cache. */
   private static final int MAX_SMALL_BATCH_BYTES = 64 * 1024;
@@ -159,7 +158,7 @@ final class BatchSplitter {
     }
     try {
       try {
-        return split(batch, offset, DecodedSize.MAX_NEW_RECORDS_BYTES);
+        return split(batch, offset, Decompressor.BUFFER_BYTES);
       } catch (CorruptBatchException e) {
         if (batch.compression() != Compression.ZSTD
             || e instanceof CorruptBatchException.TooLarge) {

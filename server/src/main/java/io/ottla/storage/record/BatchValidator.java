@@ -90,7 +90,7 @@ public final class BatchValidator {
       BatchValidationResult result = validateIfSmall(compression, payload);
       return result != null ? result : validateLarge(compression, payload);
     } catch (CorruptBatchException.TooLarge e) {
-      return invalid(Reason.TOO_LARGE, e.getMessage());
+      return tooLarge();
     } catch (CorruptBatchException e) {
       return invalid(Reason.MALFORMED, e.getMessage());
     }
@@ -199,6 +199,11 @@ public final class BatchValidator {
   }
 
   private BatchValidationResult validateRecords(ByteBuffer uncompressed) {
+    // Padding can make compressed records larger than uncompressed ones.
+    int storedBytes = bytes.limit() - BatchFormat.HEADER_BYTES;
+    if (Math.max(uncompressed.remaining(), storedBytes) > DecodedSize.MAX_NEW_RECORDS_BYTES) {
+      return tooLarge();
+    }
     RecordValidator validator =
         new RecordValidator(uncompressed, bytes.getLong(BatchFormat.BASE_TIMESTAMP), rules);
     BatchValidationResult result = validator.validate(bytes.getInt(BatchFormat.RECORD_COUNT));
@@ -219,6 +224,11 @@ public final class BatchValidator {
 
   private int attributes() {
     return bytes.getShort(BatchFormat.ATTRIBUTES) & 0xffff;
+  }
+
+  private static Invalid tooLarge() {
+    return invalid(
+        Reason.TOO_LARGE, "the batch exceeds the limit of " + DecodedSize.NEW_RECORDS_LIMIT);
   }
 
   private static Invalid invalid(Reason reason, String message) {

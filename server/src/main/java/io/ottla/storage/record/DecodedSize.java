@@ -1,6 +1,7 @@
 package io.ottla.storage.record;
 
-import io.ottla.platform.memory.DecodingMemory;
+import io.ottla.platform.memory.HeldBatches;
+import io.ottla.platform.memory.ProcessMemory;
 
 /**
  * The limits on what a batch may contain once it is decoded.
@@ -17,14 +18,24 @@ public final class DecodedSize {
   /** The maximum decoded size of a batch, inclusive. */
   public static final int MAX_BYTES = 32 * 1024 * 1024;
 
-  /** What decompressing needs besides its output: copies of the batch and of one of its parts. */
-  static final int WORKING_BYTES = 2 * RecordBatch.MAX_BYTES;
+  /**
+   * Each of the {@link HeldBatches}, and each replica that rewrites a segment, has a batch and one
+   * of its parts. A small heap has no room for that many larger ones.
+   */
+  private static final int SMALL_HEAP_RECORDS_BYTES = 2 * 1024 * 1024;
 
   /**
    * The maximum size of the uncompressed records of a batch that a client sends to this process,
    * inclusive. It is less than {@link #MAX_BYTES} with a small heap, but does not apply to readers.
    */
-  public static final int MAX_NEW_RECORDS_BYTES = maxNewRecordsBytes(DecodingMemory.POOL_BYTES);
+  public static final int MAX_NEW_RECORDS_BYTES =
+      maxNewRecordsBytes(Runtime.getRuntime().maxMemory());
+
+  /** Describes that limit in an error message. */
+  public static final String NEW_RECORDS_LIMIT =
+      MAX_NEW_RECORDS_BYTES
+          + " bytes before compression"
+          + (MAX_NEW_RECORDS_BYTES < MAX_BYTES ? ", which a --memory of 1GiB raises" : "");
 
   /**
    * The maximum number of headers of a record, inclusive. A record is always decoded as a whole.
@@ -44,9 +55,9 @@ public final class DecodedSize {
 
   private DecodedSize() {}
 
-  /** Returns {@link #MAX_NEW_RECORDS_BYTES} for a pool of the given size, in whole MiB. */
-  public static int maxNewRecordsBytes(int poolBytes) {
-    return Math.clamp((poolBytes - WORKING_BYTES) >> 20 << 20, RecordBatch.MAX_BYTES, MAX_BYTES);
+  /** Returns {@link #MAX_NEW_RECORDS_BYTES} for a heap of the given size. */
+  public static int maxNewRecordsBytes(long heapBytes) {
+    return ProcessMemory.isSmall(heapBytes) ? SMALL_HEAP_RECORDS_BYTES : MAX_BYTES;
   }
 
   /**

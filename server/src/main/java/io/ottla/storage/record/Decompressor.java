@@ -2,6 +2,7 @@ package io.ottla.storage.record;
 
 import io.ottla.platform.memory.DecodingMemory;
 import io.ottla.platform.memory.FairPermits;
+import io.ottla.platform.memory.HeldBatches;
 
 /**
  * The memory for decompressing the records of produced and stored batches. A caller first tries
@@ -9,16 +10,18 @@ import io.ottla.platform.memory.FairPermits;
  * ones. Thread-safe.
  */
 final class Decompressor {
-  /** The {@link DecodingMemory} for a batch that is too large for a permit. */
-  static final int RESERVATION_BYTES =
-      DecodedSize.MAX_NEW_RECORDS_BYTES + DecodedSize.WORKING_BYTES;
+  /** What decompressing needs besides its output: copies of the batch and of one of its parts. */
+  private static final int WORKING_BYTES = 2 * RecordBatch.MAX_BYTES;
 
-  /**
-   * Keeps the memory of small decompressions independent of the number of processors: seven with
-   * the default heap, and one with the smallest. A holder only computes.
-   */
-  private static final int SMALL_PERMIT_COUNT =
-      Math.clamp(Runtime.getRuntime().maxMemory() / (70 << 20), 1, 1024);
+  /** The buffer for the uncompressed records of a batch that is too large for a permit. */
+  static final int BUFFER_BYTES =
+      Math.clamp(
+          DecodingMemory.POOL_BYTES - WORKING_BYTES, RecordBatch.MAX_BYTES, DecodedSize.MAX_BYTES);
+
+  /** The {@link DecodingMemory} for such a batch. */
+  static final int RESERVATION_BYTES = BUFFER_BYTES + WORKING_BYTES;
+
+  private static final int SMALL_PERMIT_COUNT = HeldBatches.SMALL_DECOMPRESSIONS.permits();
 
   private static final FairPermits SMALL_PERMITS = new FairPermits(SMALL_PERMIT_COUNT);
 

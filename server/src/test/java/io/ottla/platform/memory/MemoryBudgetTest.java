@@ -32,7 +32,7 @@ class MemoryBudgetTest {
     for (long heapBytes = 90 * MIB; heapBytes <= 64L * 1024 * MIB; heapBytes += heapBytes / 37) {
       int poolBytes = MemoryBudget.decodingBytes(heapBytes);
 
-      assertThat(DecodedSize.maxNewRecordsBytes(poolBytes) + 2 * RecordBatch.MAX_BYTES)
+      assertThat(DecodedSize.maxNewRecordsBytes(heapBytes) + 2 * RecordBatch.MAX_BYTES)
           .isLessThanOrEqualTo(poolBytes);
     }
   }

@@ -159,8 +159,7 @@ public final class Accumulator implements AutoCloseable {
     long recordsBytes = BatchBuilders.estimateSizeBytes(events.events());
     // Small appends are within the limit even when they are merged; see DecodedSize.
     if (recordsBytes >= AccumulatorLimits.SEPARATE_BATCH_BYTES && !events.fitInBatch()) {
-      return rejectTooLarge(
-          append, DecodedSize.MAX_NEW_RECORDS_BYTES + " bytes before compression");
+      return rejectTooLarge(append, DecodedSize.NEW_RECORDS_LIMIT);
     }
     if (recordsBytes < AccumulatorLimits.SEPARATE_BATCH_BYTES
         && append.dedupToken().isEmpty()

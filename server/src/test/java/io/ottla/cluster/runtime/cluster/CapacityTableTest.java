@@ -90,8 +90,7 @@ class CapacityTableTest {
         + size("[request memory](#limits-per-client)", server -> server.budget().requestBytes())
         + size(
             "uncompressed size of a new batch",
-            server ->
-                DecodedSize.maxNewRecordsBytes(MemoryBudget.decodingBytes(server.heapBytes())));
+            server -> DecodedSize.maxNewRecordsBytes(server.heapBytes()));
   }
 
   private String eventRows() {
