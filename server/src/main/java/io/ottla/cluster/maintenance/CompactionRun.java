@@ -1,8 +1,16 @@
 package io.ottla.cluster.maintenance;
 
+import io.ottla.state.datagroup.DataCommand;
+import io.ottla.state.partition.PartitionId;
 import io.ottla.storage.log.Compaction;
 import io.ottla.storage.log.RetainedOffsets;
+import io.ottla.storage.log.SegmentErasure;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.segment.SegmentSummary;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 
 /**
  * A sequence of adjacent segments that compaction rewrites as one segment, and the records to
@@ -19,17 +27,20 @@ final class CompactionRun {
   private final long firstAppendTimeMs;
   private final CompactionPolicy policy;
   private final RetainedOffsets.Builder retainedOffsets;
+  private final List<SegmentSummary> segments = new ArrayList<>();
   private long nextOffset;
   private long sizeBytes;
-  private int segmentCount;
+  private long decodedBytes;
+  private long removedDecodedBytes;
   private boolean hasRemovals;
   private boolean full;
   private boolean ended;
 
-  /** The segment whose records are being added. The next two fields describe it. */
+  /** The segment whose records are being added. The next three fields describe it. */
   private SegmentSummary segment;
 
   private long segmentNextOffset;
+  private long segmentDecodedBytes;
   private boolean segmentHasRemovals;
 
   /**
@@ -62,6 +73,7 @@ final class CompactionRun {
   void beginSegment(SegmentSummary next, long endOffset) {
     segment = next;
     segmentNextOffset = endOffset;
+    segmentDecodedBytes = 0;
     segmentHasRemovals = false;
   }
 
@@ -71,11 +83,15 @@ final class CompactionRun {
    * @param remove whether to remove the record; it is retained anyway if no more removals can be
    *     tracked
    */
-  void addRecord(long offset, boolean remove) {
-    if (remove && retainedOffsets.remove(offset)) {
+  void addRecord(StoredRecord record, boolean remove) {
+    int bytes =
+        RecordBatchBuilder.maxRecordSizeBytes(record.key(), record.value(), record.headers());
+    segmentDecodedBytes += bytes;
+    if (remove && retainedOffsets.remove(record.offset())) {
       segmentHasRemovals = true;
+      removedDecodedBytes += bytes;
     } else {
-      retainedOffsets.retain(offset);
+      retainedOffsets.retain(record.offset());
       full |= remove;
     }
   }
@@ -89,7 +105,8 @@ final class CompactionRun {
     }
     nextOffset = segmentNextOffset;
     sizeBytes += segment.sizeBytes();
-    segmentCount++;
+    decodedBytes += segmentDecodedBytes;
+    segments.add(segment);
     hasRemovals |= segmentHasRemovals;
   }
 
@@ -101,14 +118,28 @@ final class CompactionRun {
     return full;
   }
 
-  /** Returns whether a rewrite would remove records or merge segments. */
-  boolean needsRewrite() {
-    return hasRemovals || segmentCount > 1;
-  }
-
-  /** Builds the compaction to execute. The run cannot be used afterwards. */
-  Compaction build() {
-    return new Compaction(
-        firstBaseOffset, nextOffset, policy.compression(), retainedOffsets.build());
+  /**
+   * Returns the commands that rewrite the run, in order; none if they would neither remove records
+   * nor merge segments. The run cannot be used afterwards.
+   *
+   * <p>One entry applies a {@code Compact}, so its uncompressed records are limited to twice the
+   * size of a segment. A larger run loses its records by an erasure, which is prepared in steps but
+   * merges no batches. A {@code Compact} follows if the remaining records are within the limit.
+   */
+  List<DataCommand.OfPartition> build(PartitionId id) {
+    if (!hasRemovals && segments.size() <= 1) {
+      return List.of();
+    }
+    RetainedOffsets retained = retainedOffsets.build();
+    List<DataCommand.OfPartition> commands = new ArrayList<>();
+    if (decodedBytes > 2 * maxBytes) {
+      var erasure = SegmentErasure.of(segments, firstBaseOffset, nextOffset, retained);
+      commands.add(new DataCommand.EraseRecords(id.topicId(), id.partition(), erasure, Map.of()));
+    }
+    if (decodedBytes - removedDecodedBytes <= 2 * maxBytes) {
+      var compaction = new Compaction(firstBaseOffset, nextOffset, policy.compression(), retained);
+      commands.add(new DataCommand.Compact(id.topicId(), id.partition(), compaction));
+    }
+    return commands;
   }
 }

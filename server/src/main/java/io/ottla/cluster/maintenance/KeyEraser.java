@@ -143,7 +143,7 @@ final class KeyEraser {
       }
       case Step.Rewrite(var command) -> {
         SegmentRewrite.cancelIfDiskIsFull(group, replica);
-        yield delayUnless(SegmentRewrite.run(group, replica, command));
+        yield delayUnless(SegmentRewrite.run(group, replica, command, /* needsSpace= */ true));
       }
     };
   }

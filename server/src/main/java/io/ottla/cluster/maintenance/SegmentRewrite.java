@@ -9,27 +9,50 @@ import io.ottla.storage.record.CorruptBatchException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Has all replicas rewrite segments for an erasure, in steps that let other entries pass. A
- * partition has one unfinished copy, so one thread must make all calls. Stateless.
+ * Has all replicas rewrite segments for an erasure or a large compaction, in steps that let other
+ * entries pass. Thread-safe.
  */
 final class SegmentRewrite {
+  /** A partition has one unfinished copy, so concurrent rewrites would discard each other's. */
+  private static final Set<PartitionReplica> RUNNING = ConcurrentHashMap.newKeySet();
+
   private SegmentRewrite() {}
 
   /**
    * Prepares a command, and then submits it. Blocks while the steps are replicated.
    *
-   * @return false if it was not applied, because the leader or the segments have changed
+   * @param needsSpace whether to cancel the rewrite if the disks are full
+   * @return false if it was not applied, because the leader or the segments have changed, or the
+   *     partition is being rewritten
    * @throws CorruptBatchException if the leader could not copy the segments
-   * @throws IOException if the disks are full
+   * @throws IOException if the rewrite was cancelled
    */
-  static boolean run(DataGroup group, PartitionReplica replica, DataCommand.EraseRecords command)
+  static boolean run(
+      DataGroup group,
+      PartitionReplica replica,
+      DataCommand.EraseRecords command,
+      boolean needsSpace)
+      throws IOException {
+    if (!RUNNING.add(replica)) {
+      return false;
+    }
+    try {
+      return prepare(group, replica, command.erasure(), needsSpace) && submit(group, command);
+    } finally {
+      RUNNING.remove(replica);
+    }
+  }
+
+  private static boolean prepare(
+      DataGroup group, PartitionReplica replica, SegmentErasure erasure, boolean needsSpace)
       throws IOException {
     UUID topicId = replica.topicId();
     int partition = replica.partition();
-    SegmentErasure erasure = command.erasure();
     if (!submit(group, new DataCommand.PrepareErasure(topicId, partition, erasure))) {
       return false;
     }
@@ -37,13 +60,15 @@ final class SegmentRewrite {
         && isLeading(group, replica)
         && submit(group, new DataCommand.ContinueErasure(topicId, partition))) {
       if (replica.isPrepared(erasure)) {
-        return submit(group, command);
+        return true;
       }
       Optional<String> failure = replica.takeErasureFailure();
       if (failure.isPresent()) {
         throw new CorruptBatchException(failure.get());
       }
-      cancelIfDiskIsFull(group, replica);
+      if (needsSpace) {
+        cancelIfDiskIsFull(group, replica);
+      }
     }
     return false;
   }

@@ -205,8 +205,8 @@ public sealed interface DataCommand {
   /**
    * Rewrites closed segments without some of their records. Takes effect at most once.
    *
-   * @param progress what this adds to each erasure by key, by its id; empty if only records below
-   *     the log start offset are removed
+   * @param progress what this adds to each erasure by key, by its id; empty for a compaction, or if
+   *     only records below the log start offset are removed
    */
   @Kind(23)
   record EraseRecords(

@@ -85,6 +85,12 @@ final class SegmentCommands {
 
   private boolean erase(EraseRecords command, PartitionReplica replica) throws IOException {
     SegmentErasure erasure = command.erasure();
+    boolean isCompaction =
+        command.progress().isEmpty() && erasure.retained().bytes().hasRemaining();
+    if (isCompaction && !replica.config().compacted()) {
+      replica.log().eraser().start(SegmentErasure.NONE);
+      return false;
+    }
     if (!replica.log().eraser().erase(erasure)) {
       return false;
     }

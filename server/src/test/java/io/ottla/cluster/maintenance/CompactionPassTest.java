@@ -57,6 +57,12 @@ class CompactionPassTest {
   private static final int DEFERRAL_MS = 100;
   private static final int AMPLE_MEMORY_BYTES = 1 << 20;
 
+  /** Twice the size of a segment. */
+  private static final int MAX_DECODED_BYTES = 1200;
+
+  /** Large enough to be compressed. */
+  private static final String LARGE_VALUE = "x".repeat(5000);
+
   private DataGroupStateMachine stateMachine;
   private PartitionReplica replica;
   private long index;
@@ -126,6 +132,41 @@ class CompactionPassTest {
     assertThat(offsets).containsExactly(3L);
     var read = (PartitionRead.Batches) stateMachine.reader().read(TOPIC, 0, 1, 1);
     assertThat(read.bytes().remaining()).isEqualTo(oversized.limit());
+  }
+
+  @Test
+  void segmentThatIsLargeWhenDecompressedLeavesNoEmptyBatches() throws IOException {
+    for (int i = 0; i < 3; i++) {
+      append("k", LARGE_VALUE);
+    }
+    append("k", "small");
+    roll();
+
+    runPass(AMPLE_MEMORY_BYTES);
+
+    var read = (PartitionRead.Batches) stateMachine.reader().read(TOPIC, 0, 0, 1);
+    assertThat(RecordBatch.wrap(read.bytes()).nextOffset()).isEqualTo(4);
+    assertThat(readBelow(4)).containsOnlyKeys(3L);
+  }
+
+  @Test
+  void rewriteInStepsHasNoEffectOnceThePartitionIsNoLongerCompacted() throws IOException {
+    for (int i = 0; i < 4; i++) {
+      append("k", LARGE_VALUE);
+    }
+    roll();
+    List<DataCommand> commands = new ArrayList<>();
+    new CompactionPass(replica.id(), stateMachine, policy(), clock, 1024, commands::add).run();
+    var rewrite = (DataCommand.EraseRecords) commands.getFirst();
+    apply(new DataCommand.PrepareErasure(TOPIC, 0, rewrite.erasure()));
+
+    apply(
+        new DataCommand.AlterPartition(
+            TOPIC, 0, TestPartitionConfigs.of(600, Long.MAX_VALUE, -1, -1, false)));
+
+    assertThat(apply(rewrite)).isEqualTo(CommandResult.NOT_COMPACTED);
+    assertThat(readBelow(4)).hasSize(4);
+    assertThat(replica.hasErasureCopy()).isFalse();
   }
 
   @Test
@@ -569,6 +610,7 @@ class CompactionPassTest {
         }
         case 2 -> changeLeader();
         case 3 -> roll();
+        case 4, 5, 6 -> append("k" + random.nextInt(keyCount), LARGE_VALUE + step);
         default ->
             append(
                 "k" + random.nextInt(keyCount),
@@ -675,7 +717,16 @@ class CompactionPassTest {
 
   private boolean compact(DataCommand command) {
     try {
-      compactCommands += command instanceof DataCommand.Compact ? 1 : 0;
+      if (command instanceof DataCommand.Compact(_, _, var compaction)) {
+        compactCommands++;
+        assertThat(
+                readBelow(compaction.nextOffset()).entrySet().stream()
+                    .filter(record -> record.getKey() >= compaction.firstBaseOffset())
+                    .mapToInt(record -> record.getValue().length())
+                    .sum())
+            .as("the bytes that one entry decodes")
+            .isLessThanOrEqualTo(MAX_DECODED_BYTES);
+      }
       assertThat(apply(command)).isEqualTo(CommandResult.DONE);
       assertThat(readTable()).isEqualTo(expectedTable);
       return true;
@@ -685,7 +736,8 @@ class CompactionPassTest {
   }
 
   private void append(String key, String value) throws IOException {
-    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
+    boolean isLarge = value != null && value.startsWith(LARGE_VALUE);
+    var builder = new RecordBatchBuilder(isLarge ? Compression.LZ4 : Compression.NONE);
     builder.append(nowMs, bytes(key), value == null ? null : bytes(value), List.of());
     keysByOffset.put(replica.endOffset(), key);
     if (value == null) {

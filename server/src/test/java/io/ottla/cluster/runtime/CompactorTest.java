@@ -28,6 +28,8 @@ import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProduceEvents.ProduceResult;
+import io.ottla.state.datagroup.CommandResult;
+import io.ottla.state.datagroup.DataCommand;
 import io.ottla.state.datagroup.PartitionReplica;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
@@ -35,6 +37,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
+import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.record.TestRecords;
@@ -189,6 +192,38 @@ class CompactorTest {
       compactor(deployment).sweep();
       assertThat(topicSizeBytes(deployment)).isEqualTo(uncompacted);
       assertThat(readTable(deployment)).isEqualTo(expectedTable);
+    }
+  }
+
+  @Test
+  @Tag("merge")
+  void batchesThatAreLargeWhenDecompressedAreCompactedByOneEntryEach() throws IOException {
+    try (var deployment = TestDeployment.open(config)) {
+      deployment.createCluster("c1", 3);
+      createTopic(deployment);
+      Topic topic = topic(cluster(deployment));
+      ClusterDataGroup group = cluster(deployment).dataGroup(topic.groupOfPartition().getFirst());
+      var builder = new RecordBatchBuilder(Compression.ZSTD);
+      builder.append(0, bytes("k"), ByteBuffer.allocate(3 << 20), List.of());
+      var append = new DataCommand.Append(topic.id(), 0, builder.build(), Optional.empty());
+      for (int i = 0; i < 12; i++) {
+        assertThat(group.accumulator().submitAndAwait(List.of(append)))
+            .isEqualTo(CommandResult.DONE);
+      }
+      var leader = TestDeployment.awaitLeaderReplica(group);
+      PartitionReplica replica = leader.partition(topic.id(), 0).orElseThrow();
+      var roll =
+          new DataCommand.RollSegment(topic.id(), 0, replica.segments().getLast().baseOffset());
+      assertThat(group.accumulator().submitAndAwait(List.of(roll))).isEqualTo(CommandResult.DONE);
+      long indexBefore = leader.lastContentIndex();
+
+      TestDeployment.repeatUntil(
+          compactor(deployment)::sweep,
+          () -> leader.compactionHistory(replica.id()).cleanOffset() == 12);
+
+      assertThat(leader.lastContentIndex() - indexBefore).isGreaterThanOrEqualTo(12);
+      assertThat(replica.sizeBytes()).isLessThan(1 << 20);
+      awaitEqualFiles(deployment);
     }
   }
 
