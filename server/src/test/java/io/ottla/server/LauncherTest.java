@@ -274,14 +274,17 @@ class LauncherTest {
   }
 
   @Test
-  void memorySelectsTheCollectorAndTheCompiler() throws Exception {
-    String[] small = {"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"};
+  void memorySelectsTheCompiler() throws Exception {
+    String small = "-XX:TieredStopAtLevel=1";
 
     assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "1023MiB")))).contains(small);
     assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "1GiB")))).doesNotContain(small);
-    assertThat(
-            awaitOutput(serve(Map.of("OTTLA_MEMORY", "400MiB", "OTTLA_JAVA_OPTS", "-XX:+UseG1GC"))))
-        .doesNotContain("Serial");
+  }
+
+  @Test
+  void collectorIsG1UnlessTheUserChoosesAnother() throws Exception {
+    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "400MiB")))).contains("-XX:+UseG1GC");
+    assertThat(awaitOutput(serve(Map.of("OTTLA_JAVA_OPTS", "-XX:+UseZGC")))).doesNotContain("G1");
   }
 
   @ParameterizedTest

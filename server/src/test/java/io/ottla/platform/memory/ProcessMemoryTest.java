@@ -2,7 +2,6 @@ package io.ottla.platform.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.server.TestHeaps;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -59,7 +58,7 @@ class ProcessMemoryTest {
   @Test
   void memoryThatIsNamedForBrokersHostsThem() {
     for (int brokers = 4; brokers < 200; brokers++) {
-      long heapBytes = TestHeaps.heapBytes(ProcessMemory.mibForBrokers(brokers));
+      long heapBytes = ProcessMemory.heapBytes(ProcessMemory.mibForBrokers(brokers) << 20);
       assertThat(MemoryBudget.ofHeap(heapBytes).maxBrokers()).isGreaterThanOrEqualTo(brokers);
     }
   }
