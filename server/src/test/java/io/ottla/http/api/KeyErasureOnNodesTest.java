@@ -70,7 +70,7 @@ class KeyErasureOnNodesTest {
               () ->
                   assertThat(topic.get("/problems").findValuesAsString("code"))
                       .containsOnlyOnce("erasure_overdue", "erasure_waiting"));
-      MetricsPage.awaitProblem("erasure_overdue", nodes.api(1), "c");
+      MetricsPage.awaitProblem("erasure_overdue", nodes.api(nodes.controllerId()), "c");
       nodes.awaitInSync();
       nodes.stop(3);
       bucket.heal();
