@@ -53,25 +53,25 @@ class OperatingIT {
   @Test
   void showsLeaderFailoverAfterBrokerCrash() throws IOException, InterruptedException {
     console.allowFailedRequests(); // requests may fail during leader changes
-    createTopic("led");
+    createTopic("reelected");
     console.open("cluster/c1");
-    assertThat(topicOnBroker(1, "led").locator(".leads")).hasCount(1);
-    assertThat(topicOnBroker(1, "led").locator(".follows")).hasCount(2);
+    assertThat(topicOnBroker(1, "reelected").locator(".leads")).hasCount(1);
+    assertThat(topicOnBroker(1, "reelected").locator(".follows")).hasCount(2);
 
     console.click("Stop broker 1");
     console.click("Crash");
 
     assertThat(console.button("Start broker 1")).isVisible();
-    assertThat(topicOnBroker(1, "led").locator(".leads")).hasCount(0);
+    assertThat(topicOnBroker(1, "reelected").locator(".leads")).hasCount(0);
     assertThat(
-            topicOnBroker(2, "led").locator(".leads").or(topicOnBroker(3, "led").locator(".leads")))
+            topicOnBroker(2, "reelected").locator(".leads").or(topicOnBroker(3, "reelected").locator(".leads")))
         .hasCount(3);
-    publish("led", 3);
-    console.open("topic/c1/led/partitions");
+    publish("reelected", 3);
+    console.open("topic/c1/reelected/partitions");
     assertThat(console.page().getByTitle("broker 1: offline")).hasCount(3);
     console.open("cluster/c1");
     console.click("Start broker 1");
-    assertThat(topicOnBroker(1, "led").locator(".leads")).hasCount(1);
+    assertThat(topicOnBroker(1, "reelected").locator(".leads")).hasCount(1);
   }
 
   @Test
