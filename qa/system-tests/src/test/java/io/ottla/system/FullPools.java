@@ -30,10 +30,15 @@ final class FullPools implements AutoCloseable {
 
   private FullPools() {}
 
-  /** Creates partitions, and then producers, ids and delayed events until they are rejected. */
-  static void fillState(Api api) throws Exception {
+  /** Creates most of the partitions that the server allows, and a queue on them. */
+  static void createPartitions(Api api) throws Exception {
     api.post("/topic", Api.object().put("name", "wide").put("partitions", PARTITIONS)).expect(201);
     api.post("/queue", Api.parse("{\"name\":\"wide\",\"topics\":[\"wide\"]}")).expect(201);
+  }
+
+  /** Creates partitions, and then producers, ids and delayed events until they are rejected. */
+  static void fillState(Api api) throws Exception {
+    createPartitions(api);
     fill(api, "/producer", "too_many_producers", n -> Api.object().put("name", "p" + n));
     for (int partition = 0; partition < 3; partition++) {
       fill(api, "/events", "too_many_ids", batches(partition, (e, n) -> e.put("id", "i" + n)));

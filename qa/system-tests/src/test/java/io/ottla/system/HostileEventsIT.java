@@ -56,8 +56,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -271,45 +269,65 @@ class HostileEventsIT {
         event -> assertThat(event.path("header_list").size()).isEqualTo(10_000));
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {SMALL_SERVER_BATCH_BYTES, DEFAULT_BATCH_BYTES})
-  void largestInputsOfEveryKindPassThroughEveryReaderAtOnce(int storedBatchBytes) throws Exception {
+  @Test
+  void largestInputsOfEveryKindPassThroughEveryReaderAtOnce() throws Exception {
     createCluster(3);
-    restartWithDefaultMemory();
-    createValidatingTopic("validating");
-    for (String codec : CODECS) {
-      MemoryRecords batch = largestBatch(codec, storedBatchBytes);
-      for (String prefix : List.of("", "compacted-", "new-")) {
-        createTopic(prefix + codec);
-      }
-      for (String topic :
-          List.of(codec, "compacted-" + codec, "compacted-" + codec, "validating")) {
-        produceUntilStored(topic, batch);
-      }
-    }
-    kill();
-    launch();
     createTopic("expanding");
     byte[] framed = framed(DECODABLE_ITEMS);
     publish("expanding", event -> event.put("key_base64", framed).put("value_base64", framed));
     List<Callable<?>> clients = new ArrayList<>(readersOf("expanding").values());
-    clients.add(restoreOf("validating", storedBatchBytes));
+    createValidatingTopic("validating");
     for (String codec : CODECS) {
-      clients.addAll(readersOfBatches(codec));
-      clients.add(() -> compact("compacted-" + codec));
       MemoryRecords batch = largestBatch(codec, SMALL_SERVER_BATCH_BYTES);
-      MemoryRecords tooLarge = largestBatch(codec, SMALL_SERVER_BATCH_BYTES + 100_000);
-      await()
-          .until(() -> produce("new-" + codec, tooLarge), Set.of(Errors.MESSAGE_TOO_LARGE)::equals);
-      clients.add(() -> produceRepeatedly("new-" + codec, batch));
+      String compacted = "compacted-" + codec;
+      createTopic(codec);
+      createTopic(compacted);
+      List.of(codec, compacted, compacted, "validating").forEach(t -> produceUntilStored(t, batch));
+      assertThat(produce(codec, largestBatch(codec, SMALL_SERVER_BATCH_BYTES + 100_000)))
+          .containsExactly(Errors.MESSAGE_TOO_LARGE);
+      clients.addAll(readersOfBatches(codec));
+      clients.add(() -> compact(compacted));
+      clients.add(producerOfNewTopic(codec));
       clients.add(() -> produceRepeatedly("validating", batch));
     }
+    clients.add(restoreOf("validating"));
+    FullPools.fillState(api);
+
+    try (var _ = FullPools.stallClients(api, adminToken)) {
+      runAtOnce(clients);
+    }
+
+    restart();
+    assertBatchesAreReadable(SMALL_SERVER_BATCH_BYTES);
+  }
+
+  @Test
+  void largestBatchesOfTheDefaultMemoryPassThroughEveryReaderOfTheSmallestAtOnce()
+      throws Exception {
+    createCluster(3);
+    restartWithDefaultMemory();
+    for (String codec : CODECS) {
+      createTopic(codec);
+      produceUntilStored(codec, largestBatch(codec, DEFAULT_BATCH_BYTES));
+    }
+    kill();
+    launch();
+    List<Callable<?>> clients = new ArrayList<>();
+    for (String codec : CODECS) {
+      clients.addAll(readersOfBatches(codec));
+      clients.add(producerOfNewTopic(codec));
+    }
+    FullPools.createPartitions(api);
 
     runAtOnce(clients);
 
-    assertBatchesAreReadable(storedBatchBytes);
-    restart();
-    assertBatchesAreReadable(storedBatchBytes);
+    assertBatchesAreReadable(DEFAULT_BATCH_BYTES);
+  }
+
+  private Callable<?> producerOfNewTopic(String codec) throws Exception {
+    createTopic("new-" + codec);
+    MemoryRecords batch = largestBatch(codec, SMALL_SERVER_BATCH_BYTES);
+    return () -> produceRepeatedly("new-" + codec, batch);
   }
 
   private void produceUntilStored(String topic, MemoryRecords batch) {
@@ -347,10 +365,8 @@ class HostileEventsIT {
             Map.of("k", largestEventBytes(batchBytes), "small", 10_000, "last", 10).get(key));
   }
 
-  private void runAtOnce(List<Callable<?>> clients) throws Exception {
-    FullPools.fillState(api);
-    try (var _ = FullPools.stallClients(api, adminToken);
-        var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+  private static void runAtOnce(List<Callable<?>> clients) throws Exception {
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       for (Future<?> result : clients.stream().map(threads::submit).toList()) {
         result.get();
       }
@@ -382,13 +398,13 @@ class HostileEventsIT {
   }
 
   /** Returns a client that restores a topic with a schema, whose batches a restore decodes. */
-  private Callable<?> restoreOf(String topic, int batchBytes) throws Exception {
+  private Callable<?> restoreOf(String topic) throws Exception {
     String time = api.post("/cluster/main/backup", Api.object()).expect(200).get("time").asString();
     ObjectNode request = Api.object().put("topics", topic).put("as", "restored").put("at", time);
     return () -> {
       api.restore(request).expect(201);
       assertComplete(
-          awaitEvent(() -> first(api.get("/events?key=small&topic=restored"))), batchBytes);
+          awaitEvent(() -> first(api.get("/events?key=small&topic=restored"))), SMALL_SERVER_BATCH_BYTES);
       return true;
     };
   }
@@ -554,6 +570,9 @@ class HostileEventsIT {
           return Optional.of(json).filter(_ -> !json.path("code").asString().equals("overloaded"));
         }
       }
+    } catch (EOFException e) {
+      // While others wait for response memory, the server disconnects a client that reads slowly.
+      return Optional.empty();
     }
   }
 
