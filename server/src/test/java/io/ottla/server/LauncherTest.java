@@ -274,17 +274,16 @@ class LauncherTest {
   }
 
   @Test
-  void memorySelectsTheCompiler() throws Exception {
-    String small = "-XX:TieredStopAtLevel=1";
+  void memorySelectsTheCollectorAndTheCompiler() throws Exception {
+    String[] small = {"-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"};
 
     assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "1023MiB")))).contains(small);
-    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "1GiB")))).doesNotContain(small);
-  }
-
-  @Test
-  void collectorIsG1UnlessTheUserChoosesAnother() throws Exception {
-    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "400MiB")))).contains("-XX:+UseG1GC");
-    assertThat(awaitOutput(serve(Map.of("OTTLA_JAVA_OPTS", "-XX:+UseZGC")))).doesNotContain("G1");
+    assertThat(awaitOutput(serve(Map.of("OTTLA_MEMORY", "1GiB"))))
+        .contains("-XX:+UseG1GC")
+        .doesNotContain(small);
+    assertThat(
+            awaitOutput(serve(Map.of("OTTLA_MEMORY", "400MiB", "OTTLA_JAVA_OPTS", "-XX:+UseG1GC"))))
+        .doesNotContain("Serial");
   }
 
   @ParameterizedTest

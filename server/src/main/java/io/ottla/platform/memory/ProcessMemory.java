@@ -30,7 +30,8 @@ public final class ProcessMemory {
   /** Returns a value of the setting, in MiB, with which a process can host this many brokers. */
   public static long mibForBrokers(int brokers) {
     long heapBytes = MemoryBudget.heapBytesForBrokers(brokers);
-    return Math.ceilDiv(memoryBytes(heapBytes), 64L << 20) * 64;
+    // The serial collector reports a smaller heap than it was given.
+    return Math.ceilDiv(memoryBytes(heapBytes + heapBytes / 50), 64L << 20) * 64;
   }
 
   private static long memoryBytes(long heapBytes) {

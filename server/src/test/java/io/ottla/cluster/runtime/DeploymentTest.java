@@ -11,10 +11,10 @@ import io.ottla.cluster.runtime.broker.BrokerState;
 import io.ottla.cluster.runtime.cluster.Cluster;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.platform.memory.ProcessMemory;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
+import io.ottla.server.TestHeaps;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeTopics;
@@ -217,8 +217,7 @@ class DeploymentTest {
 
   private Deployment openWithMemory(int memoryMib) throws IOException {
     var settings =
-        TestDeployment.settings()
-            .withMemory(MemoryBudget.ofHeap(ProcessMemory.heapBytes((long) memoryMib << 20)));
+        TestDeployment.settings().withMemory(MemoryBudget.ofHeap(TestHeaps.heapBytes(memoryMib)));
     return Deployment.open(
         TestDeployment.config(new SystemDisk(), InstantSource.system(), settings, data),
         Optional::empty);

@@ -2,6 +2,7 @@ package io.ottla.platform.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ottla.server.TestHeaps;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,7 +59,7 @@ class ProcessMemoryTest {
   @Test
   void memoryThatIsNamedForBrokersHostsThem() {
     for (int brokers = 4; brokers < 200; brokers++) {
-      long heapBytes = ProcessMemory.heapBytes(ProcessMemory.mibForBrokers(brokers) << 20);
+      long heapBytes = TestHeaps.heapBytes(ProcessMemory.mibForBrokers(brokers));
       assertThat(MemoryBudget.ofHeap(heapBytes).maxBrokers()).isGreaterThanOrEqualTo(brokers);
     }
   }

@@ -3,7 +3,7 @@ package io.ottla.cluster.runtime.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.platform.memory.MemoryBudget;
-import io.ottla.platform.memory.ProcessMemory;
+import io.ottla.server.TestHeaps;
 import io.ottla.state.limit.FairShare;
 import io.ottla.state.limit.StateKind;
 import io.ottla.state.limit.StateLimits;
@@ -46,7 +46,7 @@ class CapacityTableTest {
   /** A single server with one cluster of three brokers. */
   private record Server(long heapBytes, MemoryBudget budget, StateLimits limits) {
     static Server withMemory(int memoryMib) {
-      long heapBytes = ProcessMemory.heapBytes((long) memoryMib << 20);
+      long heapBytes = TestHeaps.heapBytes(memoryMib);
       MemoryBudget budget = MemoryBudget.ofHeap(heapBytes);
       return new Server(heapBytes, budget, new StateBudget(budget).limitsOfNewCluster(DATA_GROUPS));
     }
