@@ -187,7 +187,9 @@ public final class JsonTree {
     }
     throw memory.wouldExceedCapacity(bytes)
         ? new ServiceException(
-            ErrorCode.INVALID_REQUEST, "The body has more values than this client has memory for.")
+            ErrorCode.INVALID_REQUEST,
+            "The body has more values than this client has memory for. Send less, or raise"
+                + " --memory.")
         : ServiceError.of(ErrorCode.OVERLOADED, "the memory for requests is exhausted")
             .retrySoon()
             .exception();
