@@ -64,7 +64,9 @@ class OperatingIT {
     assertThat(console.button("Start broker 1")).isVisible();
     assertThat(topicOnBroker(1, "reelected").locator(".leads")).hasCount(0);
     assertThat(
-            topicOnBroker(2, "reelected").locator(".leads").or(topicOnBroker(3, "reelected").locator(".leads")))
+            topicOnBroker(2, "reelected")
+                .locator(".leads")
+                .or(topicOnBroker(3, "reelected").locator(".leads")))
         .hasCount(3);
     publish("reelected", 3);
     console.open("topic/c1/reelected/partitions");

@@ -404,7 +404,8 @@ class HostileEventsIT {
     return () -> {
       api.restore(request).expect(201);
       assertComplete(
-          awaitEvent(() -> first(api.get("/events?key=small&topic=restored"))), SMALL_SERVER_BATCH_BYTES);
+          awaitEvent(() -> first(api.get("/events?key=small&topic=restored"))),
+          SMALL_SERVER_BATCH_BYTES);
       return true;
     };
   }
