@@ -123,7 +123,10 @@ final class KeyEraser {
       DataGroup group, PartitionReplica replica, List<Target> targets) throws IOException {
     SchemaRegistry schemas = cluster.schemas();
     return switch (ErasurePlanner.nextStep(
-        replica, key -> ValueDecoder.encodingOf(schemas, key), EventContent::avroString, targets)) {
+        replica,
+        key -> ValueDecoder.encodingOf(schemas, key),
+        EventContent::possibleTexts,
+        targets)) {
       case Step.AwaitTransaction() -> Optional.of(ErasureDelay.OPEN_TRANSACTION);
       case Step.Advance(var command) -> delayUnless(SegmentRewrite.submit(group, command));
       case Step.Roll(var command) -> {

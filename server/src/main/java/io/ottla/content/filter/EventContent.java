@@ -1,5 +1,7 @@
 package io.ottla.content.filter;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.ottla.content.schema.WireFormat;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.DecodedValue;
@@ -7,7 +9,9 @@ import io.ottla.storage.record.Header;
 import io.ottla.storage.record.StoredRecord;
 import io.ottla.storage.record.Varint;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -112,17 +116,38 @@ public final class EventContent {
    */
   Optional<Object> undecodedKeyText() {
     ByteBuffer stored = record.key();
-    return stored == null || record.decodedKey() instanceof DecodedValue.AsJson
+    return stored == null
+            || record.decodedKey() instanceof DecodedValue.AsJson
+            || !hasSchemaId(stored)
         ? Optional.empty()
-        : avroString(stored).map(CelValues::ofBytes);
+        : avroString(WireFormat.payload(stored)).map(CelValues::ofBytes);
   }
 
-  /** Returns a view of the text of a key that is any schema id, followed by one Avro string. */
-  public static Optional<ByteBuffer> avroString(ByteBuffer stored) {
-    if (WireFormat.schemaId(stored).orElse(0) <= 0) {
-      return Optional.empty();
+  /**
+   * Returns the texts, in UTF-8, that a key with a schema id may stand for. Without its schema, it
+   * is tried as an Avro string, as a branch of an Avro union, and as a JSON string.
+   */
+  public static List<ByteBuffer> possibleTexts(ByteBuffer stored) {
+    List<ByteBuffer> texts = new ArrayList<>();
+    if (hasSchemaId(stored) && WireFormat.payload(stored).hasRemaining()) {
+      avroString(WireFormat.payload(stored)).ifPresent(texts::add);
+      ByteBuffer branch = WireFormat.payload(stored);
+      avroString(branch.position(branch.position() + 1)).ifPresent(texts::add);
+      String json = UTF_8.decode(WireFormat.payload(stored)).toString().strip();
+      if (json.startsWith("\"")) {
+        ValueParser.parse(json, Projection.ENTIRE)
+            .ifPresent(parsed -> texts.add(UTF_8.encode(parsed.value().toString())));
+      }
     }
-    ByteBuffer text = WireFormat.payload(stored);
+    return texts;
+  }
+
+  private static boolean hasSchemaId(ByteBuffer stored) {
+    return WireFormat.schemaId(stored).orElse(0) > 0;
+  }
+
+  /** Skips the length of an Avro string, and returns the buffer if that is all it contains. */
+  private static Optional<ByteBuffer> avroString(ByteBuffer text) {
     try {
       return Varint.read(text) == text.remaining() ? Optional.of(text) : Optional.empty();
     } catch (CorruptBatchException e) {

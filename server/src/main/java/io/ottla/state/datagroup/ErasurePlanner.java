@@ -18,7 +18,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
@@ -52,7 +51,7 @@ public final class ErasurePlanner {
 
   private final PartitionReplica replica;
   private final ToIntFunction<ByteBuffer> schemaIds;
-  private final Function<ByteBuffer, Optional<ByteBuffer>> texts;
+  private final Function<ByteBuffer, List<ByteBuffer>> texts;
   private final Run run;
   private final List<Target> targets;
 
@@ -117,7 +116,7 @@ public final class ErasurePlanner {
   private ErasurePlanner(
       PartitionReplica replica,
       ToIntFunction<ByteBuffer> schemaIds,
-      Function<ByteBuffer, Optional<ByteBuffer>> texts,
+      Function<ByteBuffer, List<ByteBuffer>> texts,
       Run run,
       List<Target> targets) {
     this.replica = replica;
@@ -216,14 +215,14 @@ public final class ErasurePlanner {
    * Plans the next step. Blocks while it reads a run, from the disk or from the bucket.
    *
    * @param schemaIds returns the encoding of a key, as in {@link Erasure#keySchemaIds}
-   * @param texts returns the text inside an encoded key, by which a read would find it
+   * @param texts returns the texts by which a read may find an encoded key
    * @param targets at least one, oldest first
    * @throws CorruptBatchException if a batch is corrupt or cannot be decoded
    */
   public static Step nextStep(
       PartitionReplica replica,
       ToIntFunction<ByteBuffer> schemaIds,
-      Function<ByteBuffer, Optional<ByteBuffer>> texts,
+      Function<ByteBuffer, List<ByteBuffer>> texts,
       List<Target> targets)
       throws IOException {
     long fromOffset = targets.getFirst().fromOffset();
@@ -309,10 +308,9 @@ public final class ErasurePlanner {
     if (erasures.isEmpty()) {
       if (key != null && !isAborted) {
         firstOffsets.putIfAbsent(schemaIds.applyAsInt(key), record.offset());
-        texts
-            .apply(key)
-            .map(text -> findErasures(text, record.offset()))
-            .ifPresent(withRetainedText::addAll);
+        for (ByteBuffer text : texts.apply(key)) {
+          withRetainedText.addAll(findErasures(text, record.offset()));
+        }
       }
       retained.retain(record.offset());
       return true;

@@ -158,6 +158,22 @@ class KeyErasureTest {
     }
   }
 
+  /** The request has another key in the same encoding, so only the text shows what remains. */
+  @Test
+  void erasureIsPartialIfItsTextRemainsInAnAvroUnionOrInJson() throws IOException {
+    try (var server = EmbeddedDeployment.open(data)) {
+      ErasableTopic topic = createCluster(server).create(2, "none");
+      String other = publishKey(topic, 7);
+      publishKey(topic, 7, new byte[] {2, 4, 'u', '1'});
+      publishKey(topic, 7, "\"\\u00752\"\n".getBytes(StandardCharsets.UTF_8));
+      String request = "'keys':['%s'],'keys_base64':['%s']";
+
+      assertThat(erase(topic, request.formatted("u1", other))).isEqualTo("1 erased, partial");
+      assertThat(erase(topic, request.formatted("u2", other))).isEqualTo("0 erased, partial");
+      assertThat(erase(topic, request.formatted("u3", other))).isEqualTo("0 erased, completed");
+    }
+  }
+
   @Test
   void keyWithAReplacementCharacterIsText() throws IOException {
     try (var server = EmbeddedDeployment.open(data)) {
@@ -235,7 +251,11 @@ class KeyErasureTest {
 
   /** Publishes the key {@code u42} in Avro, and returns its stored bytes in Base64. */
   private static String publishKey(ErasableTopic topic, int schemaId) {
-    byte[] key = WireFormat.frame(schemaId, new byte[] {6, 'u', '4', '2'});
+    return publishKey(topic, schemaId, new byte[] {6, 'u', '4', '2'});
+  }
+
+  private static String publishKey(ErasableTopic topic, int schemaId, byte[] payload) {
+    byte[] key = WireFormat.frame(schemaId, payload);
     String stored = Base64.getEncoder().encodeToString(key);
     String event = "{'topic':'t','partition':1,'key_base64':'%s','value':1}".formatted(stored);
     topic.send("POST", "/events", event).ok(201);

@@ -150,7 +150,7 @@ final class ReplayEraser {
           ErasurePlanner.nextStep(
               replica,
               key -> ValueDecoder.encodingOf(schemas, key),
-              EventContent::avroString,
+              EventContent::possibleTexts,
               targets);
     } catch (CorruptBatchException e) {
       if (mustFinish) {
