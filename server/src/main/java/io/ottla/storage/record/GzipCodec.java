@@ -8,7 +8,7 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/** The gzip codec, which stores the records as a single stream (RFC 1952). */
+/** The gzip codec, which stores the records as a single member (RFC 1952). */
 enum GzipCodec implements Codec {
   INSTANCE;
 
@@ -38,7 +38,7 @@ enum GzipCodec implements Codec {
   void decompressUntil(ByteBuffer source, GrowableBuffer target, StopCondition condition)
       throws CorruptBatchException {
     target.reserveEstimate(source.remaining() * 4L + 64);
-    try (GZIPInputStream gzip = new BoundedGzipStream(Codec.withArray(source))) {
+    try (GZIPInputStream gzip = new SingleMemberStream(Codec.withArray(source))) {
       byte[] chunk = new byte[CHUNK_BYTES];
       for (int count = gzip.read(chunk); count >= 0; count = gzip.read(chunk)) {
         target.reserveOutput(count);
@@ -55,15 +55,13 @@ enum GzipCodec implements Codec {
   }
 
   /**
-   * Limits consecutive empty members. For each of them, the JDK's {@code read} calls itself, so a
-   * few kilobytes of input could overflow the stack.
+   * Rejects a second member, because librdkafka reads only the first, and its consumers would never
+   * get past the batch. The JDK's {@code read} calls itself to begin each further member.
    */
-  private static final class BoundedGzipStream extends GZIPInputStream {
-    private static final int MAX_DEPTH = 16;
+  private static final class SingleMemberStream extends GZIPInputStream {
+    private boolean isReading;
 
-    private int depth;
-
-    BoundedGzipStream(ByteBuffer source) throws IOException {
+    SingleMemberStream(ByteBuffer source) throws IOException {
       super(
           new ByteArrayInputStream(source.array(), source.arrayOffset(), source.limit()),
           CHUNK_BYTES);
@@ -71,11 +69,12 @@ enum GzipCodec implements Codec {
 
     @Override
     public int read(byte[] target, int start, int length) throws IOException {
-      if (++depth > MAX_DEPTH) {
-        throw new IOException("too many empty members");
+      if (isReading) {
+        throw new IOException("more than one member");
       }
+      isReading = true;
       int count = super.read(target, start, length);
-      depth--;
+      isReading = false;
       return count;
     }
   }

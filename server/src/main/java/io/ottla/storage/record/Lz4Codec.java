@@ -114,6 +114,7 @@ enum Lz4Codec implements Codec {
         require(frame.getInt() == checksum.getValue(), "content checksum mismatch");
       }
     }
+    require(!frame.hasRemaining(), "bytes after the end"); // librdkafka would fail on them
   }
 
   /** Decompresses one block. Returns false at the end mark. */
