@@ -97,6 +97,21 @@ class ScannedQueuesTest {
   }
 
   @Test
+  void textOfABlockedKeyWithASchemaIdIsRejectedInsteadOfClearingNothing() {
+    createQueue("'order':'key'").ok(201);
+    String avroBob = "'key_base64':'AAAAA4QGYm9i'";
+    publish("{%1$s,'value':1},{%1$s,'value':2}".formatted(avroBob));
+    awaitCounts("ready=1 blocked=1");
+
+    send("POST", path + "/clear-key", "{'key':'bob'}").invalid("key");
+
+    assertThat(send("POST", path + "/clear-key", "{'key':'bo'}").ok(200).get("dead").asInt())
+        .isZero();
+    assertThat(send("POST", path + "/clear-key", "{" + avroBob + "}").ok(200).get("dead").asInt())
+        .isEqualTo(2);
+  }
+
+  @Test
   void queueFollowsAddedPartitionsAndARecreatedTopic() {
     createQueue("'filter':'value > 1'").ok(201);
 

@@ -4,6 +4,7 @@ import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.ottla.content.filter.EventContent;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
@@ -93,7 +94,19 @@ public final class QueueKeyRoutes {
       }
     }
     ByteBuffer key = fields.key().orElseThrow(() -> fields.missing("key"));
+    if (fields.has("key") && isTextOfBlockedKey(queue, key)) {
+      throw fields.invalid(
+          "key", "is stored with a schema id: give the key as \"blocked_keys\" shows it");
+    }
     ClearKeyResult cleared = ScannedQueues.clearKey(queue, key);
     return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
+  }
+
+  /** The order of events depends on the stored bytes, so such a text would clear nothing. */
+  private boolean isTextOfBlockedKey(ServedQueue queue, ByteBuffer text) {
+    return queue.awaitLeaders(ScannedQueues::largestBacklogs).stream()
+        .map(each -> services.queueReader().readKey(each.partition(), each.key().headOffset()))
+        .flatMap(Optional::stream)
+        .anyMatch(stored -> EventContent.possibleTexts(ByteBuffer.wrap(stored)).contains(text));
   }
 }
