@@ -9,6 +9,7 @@ import io.ottla.replication.api.FailureListener;
 import io.ottla.replication.api.GroupSpec;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.replication.api.ReplicationGroup;
+import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.replication.api.TestReplicationSettings;
 import io.ottla.replication.transport.ClusterNetwork;
 import io.ottla.replication.transport.RaftBrokerConfig;
@@ -16,6 +17,7 @@ import io.ottla.testkit.HangTimeout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
@@ -25,8 +27,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +46,12 @@ class ApplyErrorTest {
   private volatile CountingStateMachine stateMachine;
 
   private RaftBroker start(boolean isExistingMember, FailureListener onFailed) throws IOException {
+    return start(TestReplicationSettings.create(), isExistingMember, onFailed);
+  }
+
+  private RaftBroker start(
+      ReplicationSettings settings, boolean isExistingMember, FailureListener onFailed)
+      throws IOException {
     RaftBrokerConfig config =
         new RaftBrokerConfig(
             1,
@@ -49,7 +59,7 @@ class ApplyErrorTest {
             network,
             new SystemDisk(),
             InstantSource.system(),
-            TestReplicationSettings.create(),
+            settings,
             isExistingMember);
     return RaftBroker.start(config, group -> stateMachine = new CountingStateMachine(), onFailed);
   }
@@ -106,6 +116,26 @@ class ApplyErrorTest {
     submit();
     assertThat(stateMachine.count).isEqualTo(13);
     restarted.close();
+  }
+
+  /** A restart would begin the same entry again, and so could never get past it. */
+  @Test
+  @Tag("merge")
+  void entryThatMakesProgressForSeveralStallTimeoutsDoesNotFailTheBroker() throws Exception {
+    List<String> failures = new CopyOnWriteArrayList<>();
+    var settings = TestCluster.withStallTimeout(Duration.ofSeconds(2));
+    try (var _ = start(settings, false, (_, reason, _) -> failures.add(reason))) {
+      submit();
+      long lastCheck = stateMachine.progress.get() + 2 * Watchdog.CHECKS_PER_TIMEOUT + 3;
+      stateMachine.duringApply =
+          () ->
+              Awaitility.await()
+                  .until(() -> stateMachine.progress.get() > lastCheck || !failures.isEmpty());
+
+      submit();
+
+      assertThat(failures).isEmpty();
+    }
   }
 
   private static void checkpointInto(CompletableFuture<Void> future, RaftBroker broker) {
@@ -226,6 +256,11 @@ class ApplyErrorTest {
     /** Runs on the apply thread just before the injected error. */
     private volatile Runnable beforeError = () -> {};
 
+    private volatile Runnable duringApply = () -> {};
+
+    /** Advances at each check of the watchdog. */
+    private final AtomicLong progress = new AtomicLong();
+
     /** The count at each capture. */
     private final List<Integer> capturedCounts = new CopyOnWriteArrayList<>();
 
@@ -241,11 +276,17 @@ class ApplyErrorTest {
     public ByteBuffer apply(Entry entry) {
       int next = count + 1;
       count = next;
+      duringApply.run();
       if (next == failAtEntry) {
         beforeError.run();
         throw new OutOfMemoryError("Cannot reserve bytes of direct buffer memory");
       }
       return ByteBuffer.allocate(0);
+    }
+
+    @Override
+    public long progressWithinEntry() {
+      return progress.incrementAndGet();
     }
 
     @Override

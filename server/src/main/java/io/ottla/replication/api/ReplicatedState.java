@@ -41,6 +41,14 @@ public interface ReplicatedState extends AutoCloseable {
   Object apply(Entry entry) throws IOException;
 
   /**
+   * Returns a number that keeps growing while {@link #apply} works on an entry that takes long. The
+   * replica counts as stalled only if it stands still. Thread-safe.
+   */
+  default long progressWithinEntry() {
+    return 0;
+  }
+
+  /**
    * Returns whether the payload of an applied entry only takes up space, so that it may stay in the
    * journal indefinitely. Thread-safe.
    */

@@ -98,7 +98,7 @@ public final class GroupReplica extends JournalledStateMachine {
   private volatile boolean abandoned;
   private volatile boolean hasLostData;
 
-  private final ReplicaProgress progress = new ReplicaProgress();
+  private final ReplicaProgress progress;
   private final CatchUpTracker catchUp = new CatchUpTracker();
   private final LeadershipConfirmation leadershipConfirmation;
 
@@ -117,6 +117,7 @@ public final class GroupReplica extends JournalledStateMachine {
     this.brokerId = brokerId;
     this.spec = spec;
     this.state = state;
+    this.progress = new ReplicaProgress(state);
     this.group = group;
     this.clock = clock;
     this.leadershipConfirmation = new LeadershipConfirmation(spec.memberBrokerIds().size());

@@ -1,5 +1,6 @@
 package io.ottla.replication.replica;
 
+import io.ottla.replication.api.ReplicatedState;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -28,6 +29,12 @@ public final class ReplicaProgress {
   private final AtomicLong voteRequestCount = new AtomicLong();
 
   private final Set<String> stalledOperations = new ConcurrentSkipListSet<>();
+
+  private final ReplicatedState state;
+
+  ReplicaProgress(ReplicatedState state) {
+    this.state = state;
+  }
 
   /** Called when the replica has been added to its server. */
   void attach(RaftServer.Division replicaDivision) {
@@ -58,10 +65,10 @@ public final class ReplicaProgress {
         : OptionalLong.empty();
   }
 
-  /** Returns the index being applied, or empty if there is none. */
+  /** Returns the index being applied plus the progress within its entry, or empty if none is. */
   public OptionalLong applyProgress() {
     long index = applyingIndex;
-    return index < 0 ? OptionalLong.empty() : OptionalLong.of(index);
+    return index < 0 ? OptionalLong.empty() : OptionalLong.of(index + state.progressWithinEntry());
   }
 
   /** Returns the journal's flush index, or empty if no entries are waiting for an fsync. */

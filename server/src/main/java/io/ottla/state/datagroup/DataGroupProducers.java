@@ -7,6 +7,7 @@ import io.ottla.state.datagroup.DataCommand.ExpireIdleProducers;
 import io.ottla.state.datagroup.DataCommand.ExpireProducers;
 import io.ottla.state.limit.LimitExceeded;
 import io.ottla.state.limit.StateKind;
+import io.ottla.state.limit.StateUsage;
 import io.ottla.state.limit.UsageCounter;
 import io.ottla.state.limit.UsageReport;
 import io.ottla.state.producer.BatchSequence;
@@ -34,8 +35,8 @@ import java.util.stream.Stream;
  * that state. Results depend only on the applied entries, so they are identical on all replicas.
  *
  * <p>Confined to the group's apply thread, except that any thread may call {@link
- * #checkTransaction}, {@link #checkTransactionLimit}, {@link #reportUsage}, {@link #ids}, {@link
- * #lastUsedMs}, {@link #unregisteredLastUsedMs} and {@link #wouldEvict}.
+ * #checkTransaction}, {@link #checkTransactionLimit}, {@link #reportUsage}, {@link #usage}, {@link
+ * #ids}, {@link #lastUsedMs}, {@link #unregisteredLastUsedMs} and {@link #wouldEvict}.
  */
 final class DataGroupProducers {
   private static final CommandResult SEQUENCE_UNKNOWN =
@@ -80,6 +81,15 @@ final class DataGroupProducers {
   void reportUsage(UsageReport report) {
     httpUsage.reportTo(report);
     kafkaUsage.reportTo(report);
+  }
+
+  StateUsage usage(StateKind kind) {
+    UsageReport report = new UsageReport();
+    reportUsage(report);
+    return report.summarize(StateKind.Scope.DATA_GROUP, limits.get()).stream()
+        .filter(usage -> usage.kind() == kind)
+        .findAny()
+        .orElseThrow();
   }
 
   /** Restores the expired producers from a checkpoint. */

@@ -325,12 +325,7 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public StateUsage producerUsage(StateKind kind) {
-    UsageReport report = new UsageReport();
-    producers.reportUsage(report);
-    return report.summarize(StateKind.Scope.DATA_GROUP, limits()).stream()
-        .filter(usage -> usage.kind() == kind)
-        .findAny()
-        .orElseThrow();
+    return producers.usage(kind);
   }
 
   /** Estimates the heap for the state that {@link #usage} omits. Apply thread only. */
@@ -622,6 +617,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       listener.onAppend(trim.topicId(), trim.partition(), replica.endOffset());
     }
     return CommandResult.DONE;
+  }
+
+  @Override
+  public long progressWithinEntry() {
+    return partitions().stream().mapToLong(each -> each.log().eraser().copiedBytes()).sum();
   }
 
   @Override

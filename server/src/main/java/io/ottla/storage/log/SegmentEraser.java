@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Removes records from the files of a log, by replacing closed segments with an {@link
  * ErasureCopy}. Used by the log's writer; any thread may call {@link #takeFailure}, {@link
- * #hasCopy}, {@link #isCopying} and {@link #isPrepared}.
+ * #hasCopy}, {@link #copiedBytes}, {@link #isCopying} and {@link #isPrepared}.
  *
  * <p>Only {@link #erase} changes the log. {@link #start} and {@link #advance} do its work in
  * advance, in short steps, and a replica that has missed them obtains the same files. Offloaded
@@ -68,6 +68,12 @@ public final class SegmentEraser {
   /** Returns whether there is a copy that is not part of the log yet. */
   public boolean hasCopy() {
     return copy != null;
+  }
+
+  /** Returns the size of that copy, or 0. It also grows while {@link #erase} completes it. */
+  public long copiedBytes() {
+    ErasureCopy current = copy;
+    return current == null ? 0 : current.target().summary().sizeBytes();
   }
 
   /** Returns whether there is a copy for this erasure. */

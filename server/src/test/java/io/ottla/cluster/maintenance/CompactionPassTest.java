@@ -150,6 +150,23 @@ class CompactionPassTest {
   }
 
   @Test
+  void copyingSegmentsCountsAsProgressOfTheStateMachine() throws IOException {
+    for (int i = 0; i < 4; i++) {
+      append("k", LARGE_VALUE);
+    }
+    roll();
+    List<DataCommand> commands = new ArrayList<>();
+    new CompactionPass(replica.id(), stateMachine, policy(), clock, 1024, commands::add).run();
+    var rewrite = (DataCommand.EraseRecords) commands.getFirst();
+    apply(new DataCommand.PrepareErasure(TOPIC, 0, rewrite.erasure()));
+    long before = stateMachine.progressWithinEntry();
+
+    apply(new DataCommand.ContinueErasure(TOPIC, 0));
+
+    assertThat(stateMachine.progressWithinEntry()).isGreaterThan(before);
+  }
+
+  @Test
   void rewriteInStepsHasNoEffectOnceThePartitionIsNoLongerCompacted() throws IOException {
     for (int i = 0; i < 4; i++) {
       append("k", LARGE_VALUE);
