@@ -338,6 +338,16 @@ class QueuesTest {
     }
   }
 
+  /** A script with a misspelled variable sends these, and must not take them for a success. */
+  @Test
+  void acknowledgementWithoutALeaseIsRejected() {
+    createQueue(1, "");
+
+    send("POST", path + "/ack", "{}").invalid("accept");
+    send("POST", path + "/ack", "{'accept':null,'reason':'done'}").invalid("accept");
+    assertThat(ack("'accept':[]")).isEmpty();
+  }
+
   private void createQueue(int partitions, String settings) {
     send("POST", "/topic", "{'name':'$','partitions':" + partitions + "}").ok(201);
     send("POST", "/queue", "{'name':'$','topics':['$'],'lease_ms':3600000" + settings + "}")

@@ -3528,7 +3528,9 @@ paths:
       description: |
         A per-event acknowledgement overrides the acknowledgement of its batch. An acknowledgement after the lease has expired still
         succeeds if the event has not been delivered again. An `accept` also succeeds if the expiry has made the event a dead letter.
+        The request needs `end_polls` or one of the five fields for leases, which may be an empty list.
       requestBody:
+        required: true
         content:
           application/json:
             schema: {$ref: '#/components/schemas/AckRequest'}
