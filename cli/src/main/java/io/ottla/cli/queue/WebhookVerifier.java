@@ -17,15 +17,19 @@ import javax.crypto.spec.SecretKeySpec;
  * the body as a string, so it cannot verify a body that is not UTF-8. Immutable.
  */
 final class WebhookVerifier {
+  private static final String PREFIX = "whsec_";
   private static final long MAX_CLOCK_SKEW_SECONDS = 300;
 
   private final SecretKeySpec key;
 
-  /** Throws {@link IllegalArgumentException} if the secret is empty or not base64. */
+  /** Throws {@link IllegalArgumentException} unless the secret is whsec_ and base64. */
   WebhookVerifier(String secret) {
+    if (!secret.startsWith(PREFIX)) {
+      throw new IllegalArgumentException("the secret does not start with " + PREFIX);
+    }
     key =
         new SecretKeySpec(
-            Base64.getDecoder().decode(secret.replaceFirst("^whsec_", "")), "HmacSHA256");
+            Base64.getDecoder().decode(secret.substring(PREFIX.length())), "HmacSHA256");
   }
 
   /** Throws unless the request is recent and one of its signatures matches. */

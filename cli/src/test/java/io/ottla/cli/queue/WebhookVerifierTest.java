@@ -24,6 +24,13 @@ class WebhookVerifierTest {
   private final byte[] body = "café".getBytes(ISO_8859_1);
   private final WebhookVerifier verifier = new WebhookVerifier("whsec_a2V5");
 
+  /** That is what jq prints for the secret of an error response, and it is valid base64. */
+  @Test
+  void rejectsTheSecretNull() {
+    assertThatThrownBy(() -> new WebhookVerifier("null"))
+        .isInstanceOf(IllegalArgumentException.class);
+  }
+
   @Test
   void acceptsBodyThatIsNotUtf8() throws GeneralSecurityException {
     verifier.verify(headers, body, NOW);

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -152,7 +153,8 @@ final class Tls {
       }
       return trustManagersFor(store);
     } catch (IOException | GeneralSecurityException e) {
-      throw unusable("Cannot read certificates from " + file + ": " + e.getMessage() + ".");
+      String reason = e instanceof NoSuchFileException ? "no such file" : e.getMessage();
+      throw unusable("Cannot read certificates from " + file + ": " + reason + ".");
     }
   }
 

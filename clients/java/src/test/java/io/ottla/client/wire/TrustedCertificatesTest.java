@@ -23,6 +23,6 @@ class TrustedCertificatesTest {
         .hasMessageContaining("No certificate found in " + empty);
     assertThatThrownBy(() -> Tls.trustManagers(missing))
         .isInstanceOf(OttlaException.class)
-        .hasMessageContaining("Cannot read certificates from " + missing);
+        .hasMessageContaining("Cannot read certificates from " + missing + ": no such file");
   }
 }
