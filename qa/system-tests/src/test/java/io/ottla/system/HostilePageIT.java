@@ -81,8 +81,12 @@ class HostilePageIT {
 
       api.get("/group/billing").expect(404);
       assertThat(siteRequests).noneMatch(path -> path.contains("stolen"));
-      assertThat(api.get("/audit?outcome=denied").expect(200).required("entries"))
-          .hasSize(HOSTS.size() * REQUESTS_PER_ATTACK);
+      assertThat(api.get("/audit?outcome=denied").expect(200).required("entries")).isNotEmpty();
+      // The audit log has only ten of these a minute for each address.
+      assertThat(api.text("/metrics"))
+          .containsPattern(
+              "(?m)^ottla_http_problems_total\\{code=\"forbidden_origin\"} %d(\\.0)?$"
+                  .formatted(HOSTS.size() * REQUESTS_PER_ATTACK));
 
       chromium.open(URI.create("http://ottla.test:" + port + "/console"));
       assertThat(chromium.evaluate("fetch('/topic').then(response => response.status)").asInt())
