@@ -3,8 +3,9 @@ package io.ottla.storage.record;
 import java.nio.ByteBuffer;
 
 /**
- * Compresses and decompresses the records of a batch, using the same framing as Kafka clients.
- * Thread-safe; any state kept between calls is thread-local.
+ * Compresses and decompresses the records of a batch, using the same framing as Kafka clients. It
+ * rejects frames that Kafka's Java client or librdkafka cannot read, because their consumers would
+ * never get past the batch. Thread-safe; any state kept between calls is thread-local.
  */
 sealed interface Codec permits PlainCodec, GzipCodec, SnappyCodec, Lz4Codec, ZstdCodec {
   /** Returns the codec for a compression type. */

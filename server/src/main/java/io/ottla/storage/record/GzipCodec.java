@@ -13,6 +13,8 @@ enum GzipCodec implements Codec {
   INSTANCE;
 
   private static final int CHUNK_BYTES = 16 * 1024;
+  private static final int FLAGS_POSITION = 3;
+  private static final int RESERVED_FLAGS = 0xe0;
 
   /** Decides from the output so far whether it is sufficient. */
   @FunctionalInterface
@@ -55,8 +57,8 @@ enum GzipCodec implements Codec {
   }
 
   /**
-   * Rejects a second member, because librdkafka reads only the first, and its consumers would never
-   * get past the batch. The JDK's {@code read} calls itself to begin each further member.
+   * Rejects reserved flags and a second member, as librdkafka does. The JDK's {@code read} calls
+   * itself to begin each further member.
    */
   private static final class SingleMemberStream extends GZIPInputStream {
     private boolean isReading;
@@ -65,6 +67,10 @@ enum GzipCodec implements Codec {
       super(
           new ByteArrayInputStream(source.array(), source.arrayOffset(), source.limit()),
           CHUNK_BYTES);
+      if ((source.get(FLAGS_POSITION) & RESERVED_FLAGS) != 0) {
+        close();
+        throw new IOException("a reserved flag is set");
+      }
     }
 
     @Override

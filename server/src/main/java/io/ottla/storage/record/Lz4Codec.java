@@ -87,12 +87,15 @@ enum Lz4Codec implements Codec {
     require((flags & 0xc0) == VERSION_1, "unsupported version");
     require((flags & INDEPENDENT_BLOCKS) != 0, "dependent blocks are not supported");
     require((flags & DICTIONARY) == 0, "dictionaries are not supported");
-    int blockSizeCode = (frame.get() >> 4) & 0x07;
+    int blockDescriptor = frame.get();
+    require((flags & 0x02) == 0 && (blockDescriptor & 0x8f) == 0, "a reserved bit is set");
+    int blockSizeCode = blockDescriptor >> 4;
     require(blockSizeCode >= 4, "unsupported maximum block size");
     int blockBytes = 1 << (8 + 2 * blockSizeCode);
     int descriptorBytes = (flags & CONTENT_SIZE) != 0 ? 10 : 2;
     require(frame.remaining() > descriptorBytes - 2, "truncated header");
-    frame.position(descriptorPosition + descriptorBytes);
+    long contentBytes = (flags & CONTENT_SIZE) != 0 ? frame.getLong() : 0;
+    int initialRemainingBytes = target.remainingBytes();
     byte headerChecksum =
         (byte) (HASH.hash(compressed, descriptorPosition, descriptorBytes, 0) >>> 8);
     require(frame.get() == headerChecksum, "header checksum mismatch");
@@ -114,7 +117,10 @@ enum Lz4Codec implements Codec {
         require(frame.getInt() == checksum.getValue(), "content checksum mismatch");
       }
     }
-    require(!frame.hasRemaining(), "bytes after the end"); // librdkafka would fail on them
+    require(
+        contentBytes == 0 || contentBytes == initialRemainingBytes - target.remainingBytes(),
+        "content size mismatch");
+    require(!frame.hasRemaining(), "bytes after the end");
   }
 
   /** Decompresses one block. Returns false at the end mark. */
@@ -129,7 +135,8 @@ enum Lz4Codec implements Codec {
     int size = blockHeader & ~UNCOMPRESSED_BLOCK;
     int checksumBytes = (flags & BLOCK_CHECKSUM) != 0 ? 4 : 0;
     require(
-        size <= blockBytes && size <= frame.remaining() - checksumBytes, "block size out of range");
+        size > 0 && size <= blockBytes && size <= frame.remaining() - checksumBytes,
+        "block size out of range");
     int blockStart = frame.position();
     frame.position(blockStart + size);
     if (checksumBytes != 0) {

@@ -18,6 +18,14 @@ enum ZstdCodec implements Codec {
   private static final int LEVEL = 3;
   private static final int CHUNK_BYTES = 64 * 1024;
 
+  /**
+   * The first bytes of a frame, a flag in its next byte, and a window descriptor (section 3.1.1).
+   */
+  private static final int MAGIC = 0x28B52FFD;
+
+  private static final int SINGLE_SEGMENT = 0x20;
+  private static final int WINDOW_128_MIB = 17 << 3;
+
   /** A block has at least 4 bytes, and yields at most 128 KiB (RFC 8878, section 3.1.1.2). */
   private static final long MAX_EXPANSION = 32 * 1024;
 
@@ -62,6 +70,7 @@ enum ZstdCodec implements Codec {
       }
       if (!Zstd.isError(size)) {
         target.setLength(target.length() + (int) size);
+        checkWindows(input);
         return;
       }
       // The library also reports a lack of capacity for a block that exceeds its frame's window.
@@ -75,6 +84,24 @@ enum ZstdCodec implements Codec {
         return;
       }
       estimatedBytes = (int) Math.min(target.remainingBytes(), Math.min(maxBytes, capacity * 4L));
+    }
+  }
+
+  /**
+   * Rejects a valid frame with a window that a streaming decoder, as in Kafka's client, refuses.
+   */
+  private static void checkWindows(ByteBuffer frames) throws CorruptBatchException {
+    int position = 0;
+    while (position < frames.limit()) {
+      if (frames.getInt(position) == MAGIC
+          && (frames.get(position + 4) & SINGLE_SEGMENT) == 0
+          && Byte.toUnsignedInt(frames.get(position + 5)) > WINDOW_128_MIB) {
+        throw new CorruptBatchException("invalid zstd data: the window exceeds 128 MiB");
+      }
+      position +=
+          (int)
+              Zstd.findFrameCompressedSize(
+                  frames.array(), frames.arrayOffset() + position, frames.limit() - position);
     }
   }
 

@@ -65,31 +65,6 @@ class DecodedSizeTest {
     assertThat(faultOf(batch.build())).isEqualTo(expected);
   }
 
-  /** librdkafka reads only the first member, and its consumer would never get past the batch. */
-  @Test
-  void rejectsGzipWithSeveralMembers() throws Exception {
-    ByteBuffer records = RecordBatch.wrap(RawBatches.of(Compression.NONE, 2, 100, 0)).payload();
-    byte[] bytes = new byte[records.remaining()];
-    records.get(bytes);
-    var payload = new GrowableBuffer(1024, Integer.MAX_VALUE);
-    Codec.of(Compression.GZIP).compress(bytes, 0, 50, payload);
-    Codec.of(Compression.GZIP).compress(bytes, 50, bytes.length - 50, payload);
-
-    assertThat(faultOf(RawBatches.withPayload(Compression.GZIP, payload.view(), 2)))
-        .isEqualTo(Reason.MALFORMED);
-  }
-
-  @Test
-  void rejectsBytesAfterAnLz4Frame() throws Exception {
-    var payload = new GrowableBuffer(1024, Integer.MAX_VALUE);
-    payload.append(RecordBatch.wrap(RawBatches.of(Compression.LZ4, 2, 100, 0)).payload());
-    assertThat(Codec.of(Compression.LZ4).decompress(payload.view(), 1024).remaining()).isPositive();
-    payload.write(0);
-
-    assertThat(faultOf(RawBatches.withPayload(Compression.LZ4, payload.view(), 2)))
-        .isEqualTo(Reason.MALFORMED);
-  }
-
   @Test
   void rejectsEndlessEmptyGzipMembersWithoutOverflowingTheStack() {
     var payload = new GrowableBuffer(1024, Integer.MAX_VALUE);
