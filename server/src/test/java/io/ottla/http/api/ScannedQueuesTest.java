@@ -112,6 +112,15 @@ class ScannedQueuesTest {
   }
 
   @Test
+  void textKeyIsRejectedIfTheTopicHasAKeySchema() {
+    createQueue("'order':'key'").ok(201);
+    String subject = "/registry/c1/subjects/" + name + "-key/versions";
+    send("POST", subject, "{'schemaType':'JSON','schema':'true'}").ok(200);
+
+    send("POST", path + "/clear-key", "{'key':'bob'}").invalid("key");
+  }
+
+  @Test
   void queueFollowsAddedPartitionsAndARecreatedTopic() {
     createQueue("'filter':'value > 1'").ok(201);
 

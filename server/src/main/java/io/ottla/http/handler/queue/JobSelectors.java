@@ -97,12 +97,7 @@ final class JobSelectors {
     if (fields.has("events")) {
       return parsePositions(fields.objects("events", POSITION_FIELDS), queue);
     }
-    if (fields.hasPlainTextKey()) {
-      queue.partitions().stream()
-          .map(QueuePartition::topic)
-          .distinct()
-          .forEach(topic -> TextKeys.validate(queue.cluster(), topic, "key"));
-    }
+    validateTextKey(fields, queue);
     JobState[] states =
         Stream.of(JobState.values()).filter(JobState::isTracked).toArray(JobState[]::new);
     return new JobSelector.Matching(
@@ -125,5 +120,15 @@ final class JobSelectors {
       positions.add(new Jobs.Position(partition, offset));
     }
     return JobSelector.ByPosition.of(positions);
+  }
+
+  /** Applies the rule of {@link TextKeys} to each topic of the queue. */
+  static void validateTextKey(Fields fields, ServedQueue queue) {
+    if (fields.hasPlainTextKey()) {
+      queue.partitions().stream()
+          .map(QueuePartition::topic)
+          .distinct()
+          .forEach(topic -> TextKeys.validate(queue.cluster(), topic, "key"));
+    }
   }
 }

@@ -94,6 +94,7 @@ public final class QueueKeyRoutes {
       }
     }
     ByteBuffer key = fields.key().orElseThrow(() -> fields.missing("key"));
+    JobSelectors.validateTextKey(fields, queue);
     if (fields.has("key") && isTextOfBlockedKey(queue, key)) {
       throw fields.invalid(
           "key", "is stored with a schema id: give the key as \"blocked_keys\" shows it");
@@ -102,7 +103,7 @@ public final class QueueKeyRoutes {
     return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
   }
 
-  /** The order of events depends on the stored bytes, so such a text would clear nothing. */
+  /** Finds keys of other subjects and registries, whose text would clear nothing either. */
   private boolean isTextOfBlockedKey(ServedQueue queue, ByteBuffer text) {
     return queue.awaitLeaders(ScannedQueues::largestBacklogs).stream()
         .map(each -> services.queueReader().readKey(each.partition(), each.key().headOffset()))
