@@ -54,8 +54,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.parallel.Isolated;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -64,7 +63,7 @@ import tools.jackson.databind.node.ObjectNode;
  * server has the smallest {@code memory}, and must stay within it.
  */
 @Tag("soak")
-@Execution(ExecutionMode.SAME_THREAD)
+@Isolated("keeps two cores busy for minutes, so other tests would lose their leaders")
 class HostileEventsIT {
   /** An item has no bytes, and 265 as JSON. */
   private static final String SCHEMA =
