@@ -345,7 +345,7 @@ class HostileEventsIT {
   private void assertBatchesAreReadable(int batchBytes) throws Exception {
     for (String codec : CODECS) {
       assertComplete(
-          awaitEvent(() -> first(api.get("/events?key=small&topic=" + codec))), batchBytes);
+          awaitEvent(() -> first(() -> api.get("/events?key=small&topic=" + codec))), batchBytes);
     }
     for (Reader reader : readersOf(CODECS.getLast()).values()) {
       assertComplete(awaitEvent(reader), batchBytes);
@@ -379,8 +379,8 @@ class HostileEventsIT {
   private List<Callable<?>> readersOfBatches(String topic) throws Exception {
     List<Callable<?>> readers = new ArrayList<>(readersOf(topic).values());
     readers.add(() -> awaitDelivery(createWebhook(topic, true)));
-    readers.add(() -> first(api.get("/events?key=small&topic=" + topic)));
-    readers.add(() -> first(api.get("/search?text=absent&topic=" + topic)));
+    readers.add(() -> first(() -> api.get("/events?key=small&topic=" + topic)));
+    readers.add(() -> first(() -> api.get("/search?text=absent&topic=" + topic)));
     readers.add(() -> erase(topic, "last"));
     return readers;
   }
@@ -392,7 +392,7 @@ class HostileEventsIT {
     api.patch("/topic/" + topic, change).expect(200);
     return await()
         .until(
-            () -> first(api.get("/events?partition=0&max_events=1&topic=" + topic)),
+            () -> first(() -> api.get("/events?partition=0&max_events=1&topic=" + topic)),
             event -> event.filter(found -> found.get("offset").asInt() > 0).isPresent());
   }
 
@@ -403,7 +403,7 @@ class HostileEventsIT {
     return () -> {
       api.restore(request).expect(201);
       assertComplete(
-          awaitEvent(() -> first(api.get("/events?key=small&topic=restored"))),
+          awaitEvent(() -> first(() -> api.get("/events?key=small&topic=restored"))),
           SMALL_SERVER_BATCH_BYTES);
       return true;
     };
@@ -537,21 +537,31 @@ class HostileEventsIT {
     api.post(dead + "/ack", Api.object().set("reject", lease)).expect(200);
 
     Map<String, Reader> readers = new LinkedHashMap<>();
-    readers.put("fetch", () -> first(api.get(fetch)));
-    readers.put("fetch as text", () -> first(api.get(fetch + "&text=true")));
-    readers.put("filtered fetch", () -> first(api.get(all + filter)));
-    readers.put("poll", () -> first(api.get(poll + UUID.randomUUID())));
+    readers.put("fetch", () -> first(() -> api.get(fetch)));
+    readers.put("fetch as text", () -> first(() -> api.get(fetch + "&text=true")));
+    readers.put("filtered fetch", () -> first(() -> api.get(all + filter)));
+    readers.put("poll", () -> first(() -> api.get(poll + UUID.randomUUID())));
     readers.put("NDJSON", () -> stream(adminToken, fetch, "application/x-ndjson"));
     readers.put("stream", () -> stream(adminToken, all + filter, "text/event-stream"));
     readers.put("read grant", () -> stream(readToken, all, "text/event-stream"));
-    readers.put("search", () -> first(api.get("/search?topic=" + topic + filter)));
-    readers.put("take", () -> first(take("/queue/" + createQueue(topic) + "/take")));
-    readers.put("job", () -> first(api.get(ready + "/jobs?partition=0&offset=0&topic=" + topic)));
-    readers.put("jobs", () -> first(api.get(dead + "/jobs?state=dead")));
+    readers.put("search", () -> first(() -> api.get("/search?topic=" + topic + filter)));
+    readers.put("take", () -> first(() -> take("/queue/" + createQueue(topic) + "/take")));
+    readers.put(
+        "job", () -> first(() -> api.get(ready + "/jobs?partition=0&offset=0&topic=" + topic)));
+    readers.put("jobs", () -> first(() -> api.get(dead + "/jobs?state=dead")));
     return readers;
   }
 
-  private static Optional<JsonNode> first(Api.Reply reply) throws IOException {
+  private static Optional<JsonNode> first(Callable<Api.Reply> request) throws Exception {
+    Api.Reply reply;
+    try {
+      reply = request.call();
+    } catch (IOException e) {
+      if (String.valueOf(e.getMessage()).startsWith("fixed content-length")) {
+        return Optional.empty(); // The server has evicted the client, as it does for a stream.
+      }
+      throw e;
+    }
     return reply.status() == 503
         ? Optional.empty()
         : reply.expect(200).required("events").valueStream().findFirst();
