@@ -21,11 +21,14 @@ public record ErrorGroup(String error, long count) {
   private static final Pattern VARIABLE =
       Pattern.compile(
           "\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12}"
-              + "|(?<!\\d)(?!(?<=status |status code |http )\\d{3}\\b)\\d+",
+              + "|(?<!\\d|exit code )(?!(?<=status |status code |http )\\d{3}\\b)\\d+",
           Pattern.CASE_INSENSITIVE);
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{Cc}\\p{Cf}]");
 
-  /** Replaces each UUID and number with {@code <n>}. Keeps an HTTP status, which names a cause. */
+  /**
+   * Replaces each UUID and number with {@code <n>}. Keeps an HTTP status or an exit code, which
+   * names a cause.
+   */
   public static String mask(String error) {
     return VARIABLE.matcher(error).replaceAll("<n>");
   }

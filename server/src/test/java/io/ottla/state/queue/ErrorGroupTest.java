@@ -15,6 +15,7 @@ class ErrorGroupTest {
     "no user 550e8400-e29b-41d4-a716-446655440000, no user <n>",
     "status 503 after 120 ms, status 503 after <n> ms",
     "HTTP 404, HTTP 404",
+    "exit code 65 at line 7, exit code 65 at line <n>",
     "status 50312, status <n>"
   })
   void masksNumbersAndUuidsButNotHttpStatuses(String error, String masked) {

@@ -8819,7 +8819,7 @@ components:
         events: {type: array, items: {$ref: '#/components/schemas/Event'}}
         errors:
           x-stability: experimental
-          description: 'With `view=summary`: the number of jobs in this page for each last error, the most frequent first. Numbers and UUIDs are replaced with `<n>`, except HTTP statuses'
+          description: 'With `view=summary`: the number of jobs in this page for each last error, the most frequent first. Numbers and UUIDs are replaced with `<n>`, except HTTP statuses and exit codes'
           type: array
           maxItems: 1000
           items:
