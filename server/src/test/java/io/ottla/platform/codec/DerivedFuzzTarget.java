@@ -1,7 +1,5 @@
 package io.ottla.platform.codec;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.ottla.fuzz.FuzzTarget;
 import io.ottla.fuzz.FuzzTarget.Bound;
 import io.ottla.state.datagroup.DataCommand;
@@ -57,7 +55,9 @@ public final class DerivedFuzzTarget {
     }
     byte[] bytes = codec.encode(value);
     try {
-      assertThat(codec.encode(codec.decode(ByteBuffer.wrap(bytes)))).isEqualTo(bytes);
+      if (!Arrays.equals(codec.encode(codec.decode(ByteBuffer.wrap(bytes))), bytes)) {
+        throw new AssertionError("a codec changes its own output: " + codec.type());
+      }
     } catch (CorruptEntryException e) {
       throw new AssertionError("a codec rejects its own output: " + codec.type(), e);
     }
