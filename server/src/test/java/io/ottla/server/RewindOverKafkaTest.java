@@ -51,7 +51,10 @@ class RewindOverKafkaTest {
 
       server.restore("cluster=c&rewind=true&at=" + time, "{}").expect(201);
 
-      assertThat(join.get().errorCounts()).containsOnlyKeys(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+      // That depends on whether the old coordinator has stopped yet. Clients retry after either.
+      assertThat(join.get().errorCounts().keySet())
+          .singleElement()
+          .isIn(Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.NOT_COORDINATOR);
       assertThat(fetch.get().errorCounts()).containsKey(Errors.NOT_LEADER_OR_FOLLOWER);
     }
   }
