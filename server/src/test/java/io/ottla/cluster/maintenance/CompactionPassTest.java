@@ -151,14 +151,7 @@ class CompactionPassTest {
 
   @Test
   void copyingSegmentsCountsAsProgressOfTheStateMachine() throws IOException {
-    for (int i = 0; i < 4; i++) {
-      append("k", LARGE_VALUE);
-    }
-    roll();
-    List<DataCommand> commands = new ArrayList<>();
-    new CompactionPass(replica.id(), stateMachine, policy(), clock, 1024, commands::add).run();
-    var rewrite = (DataCommand.EraseRecords) commands.getFirst();
-    apply(new DataCommand.PrepareErasure(TOPIC, 0, rewrite.erasure()));
+    beginRewriteInSteps();
     long before = stateMachine.progressWithinEntry();
 
     apply(new DataCommand.ContinueErasure(TOPIC, 0));
@@ -168,14 +161,7 @@ class CompactionPassTest {
 
   @Test
   void rewriteInStepsHasNoEffectOnceThePartitionIsNoLongerCompacted() throws IOException {
-    for (int i = 0; i < 4; i++) {
-      append("k", LARGE_VALUE);
-    }
-    roll();
-    List<DataCommand> commands = new ArrayList<>();
-    new CompactionPass(replica.id(), stateMachine, policy(), clock, 1024, commands::add).run();
-    var rewrite = (DataCommand.EraseRecords) commands.getFirst();
-    apply(new DataCommand.PrepareErasure(TOPIC, 0, rewrite.erasure()));
+    DataCommand.EraseRecords rewrite = beginRewriteInSteps();
 
     apply(
         new DataCommand.AlterPartition(
@@ -184,6 +170,19 @@ class CompactionPassTest {
     assertThat(apply(rewrite)).isEqualTo(CommandResult.NOT_COMPACTED);
     assertThat(readBelow(4)).hasSize(4);
     assertThat(replica.hasErasureCopy()).isFalse();
+  }
+
+  /** Applies the first step of a rewrite of four large records, and returns its last command. */
+  private DataCommand.EraseRecords beginRewriteInSteps() throws IOException {
+    for (int i = 0; i < 4; i++) {
+      append("k", LARGE_VALUE);
+    }
+    roll();
+    List<DataCommand> commands = new ArrayList<>();
+    new CompactionPass(replica.id(), stateMachine, policy(), clock, 1024, commands::add).run();
+    var rewrite = (DataCommand.EraseRecords) commands.getFirst();
+    apply(new DataCommand.PrepareErasure(TOPIC, 0, rewrite.erasure()));
+    return rewrite;
   }
 
   @Test
