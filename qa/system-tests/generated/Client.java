@@ -85,7 +85,7 @@ public final class Client {
         new AckRequest()
             .addAcceptItem(jobs.get(0).getLease())
             .addRejectItem(jobs.get(1).getLease());
-    expect(List.of(), queues.ackEvents(QUEUE, CLUSTER, ack).getLost());
+    expect(List.of(), queues.ackEvents(QUEUE, ack, CLUSTER).getLost());
     var queue = queues.getQueue(QUEUE, CLUSTER);
     expect(List.of(1L, 1L), List.of(queue.getAccepted(), queue.getDead()));
     JobSelection all = new JobSelection().all(true);
