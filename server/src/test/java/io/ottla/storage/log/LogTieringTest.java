@@ -107,13 +107,15 @@ class LogTieringTest {
       Logs.erasePrefix(log, log.startOffset());
       Logs.deleteObsoleteFiles(log.capture());
       assertThat(readCommitted(log)).isEqualTo(committed);
+      String content = segmentContent(log.directory());
+      for (long deleted = 0; deleted < log.startOffset(); deleted++) {
+        assertThat(content).doesNotContain(valueAt(deleted));
+      }
+      // Discards an unfinished copy, which a restart may have removed from the follower.
+      log.eraser().start(SegmentErasure.NONE);
       log.close();
     }
-    String content = segmentContent(LEADER);
-    assertThat(segmentContent(FOLLOWER)).isEqualTo(content);
-    for (long deleted = 0; deleted < leader.startOffset(); deleted++) {
-      assertThat(content).doesNotContain(valueAt(deleted));
-    }
+    assertThat(segmentContent(FOLLOWER)).isEqualTo(segmentContent(LEADER));
   }
 
   private static void assertSizesAndRanges(PartitionLog log) {

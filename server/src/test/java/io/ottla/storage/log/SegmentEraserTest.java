@@ -74,14 +74,15 @@ class SegmentEraserTest {
       Logs.erasePrefix(log, log.startOffset());
       Logs.deleteObsoleteFiles(log.capture());
       assertThat(readCommitted(log)).isEqualTo(committed);
+      String content = String.join("", segmentFiles(log.directory()).values());
+      for (long deleted = 0; deleted < log.startOffset(); deleted++) {
+        assertThat(content).doesNotContain(valueAt(deleted));
+      }
+      removed.forEach(offset -> assertThat(content).doesNotContain(valueAt(offset)));
+      log.eraser().start(SegmentErasure.NONE); // discards an unfinished copy
       log.close();
     }
     assertThat(segmentFiles(FOLLOWER)).isEqualTo(segmentFiles(LEADER));
-    String content = String.join("", segmentFiles(LEADER).values());
-    for (long deleted = 0; deleted < leader.startOffset(); deleted++) {
-      assertThat(content).doesNotContain(valueAt(deleted));
-    }
-    removed.forEach(offset -> assertThat(content).doesNotContain(valueAt(offset)));
   }
 
   private static void applyRandomStep(
