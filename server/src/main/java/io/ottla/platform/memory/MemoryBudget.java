@@ -243,8 +243,8 @@ public record MemoryBudget(
   }
 
   /**
-   * Returns the memory for one replica of the erasures by key. It is part of the headroom, and a
-   * tenth of the memory for requests, which is 1% of the heap, but at most 8 MiB.
+   * Returns the memory for erasures by key. It is part of the headroom, and a tenth of the memory
+   * for requests, which is 1% of the heap, but at most 8 MiB.
    */
   public long erasureBytes() {
     return Math.min(requestBytes / 10, 8L << 20);

@@ -1,5 +1,6 @@
 package io.ottla.state.metadata;
 
+import com.github.benmanes.caffeine.cache.Interner;
 import io.ottla.platform.time.ClockReading;
 import java.util.Collection;
 import java.util.Comparator;
@@ -13,6 +14,9 @@ import org.pcollections.TreePMap;
 /** The {@link Erasure}s of a {@link ClusterView}. Immutable. */
 public final class ErasureTable {
   static final ErasureTable EMPTY = new ErasureTable(TreePMap.empty(), TreePMap.empty(), 0, 0);
+
+  /** Lets the replicas in this process share their erasures, which the memory budget relies on. */
+  private static final Interner<Erasure> ERASURES = Interner.newWeakInterner();
 
   private final TreePMap<UUID, Erasure> byId;
   private final TreePMap<UUID, Erasure> running;
@@ -74,7 +78,8 @@ public final class ErasureTable {
     return table;
   }
 
-  private ErasureTable plus(Erasure erasure) {
+  private ErasureTable plus(Erasure added) {
+    Erasure erasure = ERASURES.intern(added);
     return new ErasureTable(
         byId.plus(erasure.id(), erasure),
         erasure.isRunning() ? running.plus(erasure.id(), erasure) : running,
