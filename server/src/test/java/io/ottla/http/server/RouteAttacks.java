@@ -53,7 +53,8 @@ public final class RouteAttacks {
   /** Creates what the samples name, with events and a schema that make responses large. */
   public static void prepare(Api admin, Api worker) throws IOException, InterruptedException {
     String event = "{\"partition\":0,\"value\":\"" + "v".repeat(1_000_000) + "\"}";
-    String events = (event + ",").repeat(4) + event;
+    int eventsPerBatch = Attack.IS_SMALL ? 2 : 5; // the small profile rejects a batch of 5 MB
+    String events = (event + ",").repeat(eventsPerBatch - 1) + event;
     for (int batch = 0; batch < 3; batch++) {
       create(admin, "/events", "{\"topic\":\"mine\",\"events\":[" + events + "]}");
     }
