@@ -68,7 +68,6 @@ public final class Accumulator implements AutoCloseable {
   private final ReplicationGroup group;
   private final AccumulatorLimits limits;
   private final AppendQueue queue;
-  private final BatchBuilders builders = new BatchBuilders();
   private final Linger linger;
   private final ProposalHistograms histograms = new ProposalHistograms();
   private final Loop loop;
@@ -128,7 +127,7 @@ public final class Accumulator implements AutoCloseable {
    * because the command may have to hold other batches too.
    */
   public ByteBuffer buildBatch(Events events) {
-    return builders.build(events, 0);
+    return BatchBuilders.build(events, 0);
   }
 
   /** Prepares and enqueues an append, without waiting for its result. */
@@ -168,7 +167,7 @@ public final class Accumulator implements AutoCloseable {
     }
     int otherBytes = idAndDelayBytes(append);
     return prepare(
-        append, builders.build(events, limits.maxAppendBytes() - otherBytes), otherBytes);
+        append, BatchBuilders.build(events, limits.maxAppendBytes() - otherBytes), otherBytes);
   }
 
   private static int idAndDelayBytes(PartitionAppend append) {
@@ -416,7 +415,7 @@ public final class Accumulator implements AutoCloseable {
     if (remaining.isEmpty()) {
       return;
     }
-    List<DataCommand> commands = ProposalBuilder.build(List.copyOf(remaining), builders);
+    List<DataCommand> commands = ProposalBuilder.build(List.copyOf(remaining));
     for (Take take : takes.takesAfter(commands)) {
       PendingControl item = toItem(take, term);
       remaining.add(item);

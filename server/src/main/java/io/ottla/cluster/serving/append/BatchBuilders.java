@@ -11,7 +11,7 @@ import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 
 /**
- * A pool of record batch builders and their buffers. Thread-safe.
+ * The pool of record batch builders and their buffers, for all groups in the process. Thread-safe.
  *
  * <p>Few threads build at the same time, so a pool uses far fewer builders than one per virtual
  * thread would.
@@ -23,17 +23,20 @@ final class BatchBuilders {
 
   private static final int MAX_POOLED_BUFFER_BYTES = 1 << 20;
 
-  private final Map<Compression, Queue<RecordBatchBuilder>> idle = new EnumMap<>(Compression.class);
+  private static final Map<Compression, Queue<RecordBatchBuilder>> IDLE =
+      new EnumMap<>(Compression.class);
 
-  BatchBuilders() {
+  static {
     for (Compression compression : Compression.values()) {
-      idle.put(compression, new ArrayBlockingQueue<>(MAX_POOLED_PER_COMPRESSION));
+      IDLE.put(compression, new ArrayBlockingQueue<>(MAX_POOLED_PER_COMPRESSION));
     }
   }
 
+  private BatchBuilders() {}
+
   /** Returns an empty builder. The caller passes it to {@link #release} after use. */
-  RecordBatchBuilder borrow(Compression compression) {
-    RecordBatchBuilder builder = idle.get(compression).poll();
+  static RecordBatchBuilder borrow(Compression compression) {
+    RecordBatchBuilder builder = IDLE.get(compression).poll();
     return builder == null ? new RecordBatchBuilder(compression) : builder;
   }
 
@@ -43,9 +46,9 @@ final class BatchBuilders {
    * @param usedBytes the size to which its buffer grew; builders with very large buffers are
    *     discarded
    */
-  void release(RecordBatchBuilder builder, Compression compression, int usedBytes) {
+  static void release(RecordBatchBuilder builder, Compression compression, int usedBytes) {
     if (usedBytes <= MAX_POOLED_BUFFER_BYTES) {
-      idle.get(compression).offer(builder);
+      IDLE.get(compression).offer(builder);
     }
   }
 
@@ -55,7 +58,7 @@ final class BatchBuilders {
    * @param maxUncompressedBytes the size above which compression is tried even if it may gain
    *     little
    */
-  ByteBuffer build(PartitionAppend.Events events, int maxUncompressedBytes) {
+  static ByteBuffer build(PartitionAppend.Events events, int maxUncompressedBytes) {
     RecordBatchBuilder builder = borrow(events.compression());
     append(builder, events);
     int usedBytes = builder.uncompressedSizeBytes();

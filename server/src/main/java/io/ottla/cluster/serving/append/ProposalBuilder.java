@@ -18,7 +18,6 @@ import java.util.Optional;
  * instance is used once, on the sender thread.
  */
 final class ProposalBuilder {
-  private final BatchBuilders builders;
   private final List<DataCommand> commands = new ArrayList<>();
   private final Map<PartitionId, OpenBatch> openBatches = new HashMap<>();
 
@@ -28,13 +27,11 @@ final class ProposalBuilder {
    */
   private record OpenBatch(int index, RecordBatchBuilder builder, Compression compression) {}
 
-  private ProposalBuilder(BatchBuilders builders) {
-    this.builders = builders;
-  }
+  private ProposalBuilder() {}
 
   /** Returns the entry's commands as a mutable list, and sets the command index of each item. */
-  static List<DataCommand> build(List<PendingItem> items, BatchBuilders builders) {
-    ProposalBuilder proposal = new ProposalBuilder(builders);
+  static List<DataCommand> build(List<PendingItem> items) {
+    ProposalBuilder proposal = new ProposalBuilder();
     for (int i = 0; i < items.size(); i++) {
       switch (items.get(i)) {
         case PendingAppend append -> proposal.add(append);
@@ -76,7 +73,7 @@ final class ProposalBuilder {
     if (batch == null) {
       batch =
           new OpenBatch(
-              commands.size(), builders.borrow(events.compression()), events.compression());
+              commands.size(), BatchBuilders.borrow(events.compression()), events.compression());
       openBatches.put(id, batch);
       commands.add(null); // placeholder, replaced in finishOpenBatches
     }
@@ -89,7 +86,7 @@ final class ProposalBuilder {
         (id, batch) -> {
           int usedBytes = batch.builder().uncompressedSizeBytes();
           ByteBuffer encodedBatch = batch.builder().build();
-          builders.release(batch.builder(), batch.compression(), usedBytes);
+          BatchBuilders.release(batch.builder(), batch.compression(), usedBytes);
           commands.set(
               batch.index(),
               new DataCommand.Append(id.topicId(), id.partition(), encodedBatch, Optional.empty()));
