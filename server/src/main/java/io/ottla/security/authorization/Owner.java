@@ -32,7 +32,7 @@ public record Owner(@JsonValue String id) implements Comparable<Owner> {
   private static final int HASH_BYTES = 16;
 
   /**
-   * Validates the id.
+   * Validates the id, and interns it, because much state has the same owner.
    *
    * @throws IllegalArgumentException if it is empty, too long or not printable ASCII
    */
@@ -42,6 +42,7 @@ public record Owner(@JsonValue String id) implements Comparable<Owner> {
       throw new IllegalArgumentException(
           "an owner must have 1 to " + MAX_CHARS + " printable ASCII characters");
     }
+    id = id.intern();
   }
 
   /**

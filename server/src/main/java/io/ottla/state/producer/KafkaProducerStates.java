@@ -95,7 +95,7 @@ public final class KafkaProducerStates {
     if (index >= 0) {
       producers.set(index, producers.get(index).withBatch(batch, baseOffset, nowMs));
     } else {
-      var added = KafkaProducerState.ofFirstBatch(owner.id().intern(), batch, baseOffset, nowMs);
+      var added = KafkaProducerState.ofFirstBatch(owner.id(), batch, baseOffset, nowMs);
       producers.add(-index - 1, added);
       charge(added, 1);
     }

@@ -187,7 +187,7 @@ public final class SequenceWindow {
 
   /** Creates an empty window. */
   public SequenceWindow(Owner owner) {
-    this.ownerId = owner.id().intern();
+    this.ownerId = owner.id();
   }
 
   /** Creates a window from a snapshot. */

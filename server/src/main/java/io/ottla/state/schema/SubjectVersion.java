@@ -26,7 +26,6 @@ public record SubjectVersion(
 
   public SubjectVersion {
     subject = subject.intern();
-    owner = new Owner(owner.id().intern());
   }
 
   public int schemaId() {

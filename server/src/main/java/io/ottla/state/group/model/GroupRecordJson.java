@@ -293,7 +293,7 @@ public final class GroupRecordJson {
         topics,
         node.required("metadata").stringValue(),
         unknownFields(node, GROUP_FIELDS),
-        new Owner(internedString(node.required("owner"))));
+        new Owner(node.required("owner").stringValue()));
   }
 
   private static ObjectNode memberValue(Member member, Writer writer) {
