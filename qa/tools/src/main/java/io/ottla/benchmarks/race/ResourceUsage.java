@@ -47,7 +47,8 @@ record ResourceUsage(
           residentKibibytes += sumFields(process.resolve("smaps_rollup"), PROPORTIONAL);
           readThreads(process, switches, compilerNanos);
         } catch (IOException e) {
-          if (member.equals(server) || member.isAlive()) {
+          // A descendant may exit at any time, and counts as alive until its parent has reaped it.
+          if (member.equals(server)) {
             throw e;
           }
         }
