@@ -38,7 +38,7 @@ final class ProducersBench implements Callable<Integer> {
 
   @Option(
       names = "--producers",
-      defaultValue = "150",
+      defaultValue = "100",
       description = "Number of producers. Default: ${DEFAULT-VALUE}.")
   private int producers;
 
