@@ -64,8 +64,7 @@ final class TailBench implements Callable<Integer> {
         seconds,
         warmUpSeconds);
     System.out.printf(
-        "%11s %12s %12s %9s %9s %9s  %s%n",
-        "subscribers", "sent/s", "delivered/s", "p50 ms", "p99 ms", "max ms", "");
+        "%11s %12s %9s %9s %9s  %s%n", "subscribers", "sent/s", "p50 ms", "p99 ms", "max ms", "");
     boolean passed = true;
     for (int count : subscriberCounts) {
       BenchTopic topic = site.createTopic("tail-" + count);
@@ -74,10 +73,9 @@ final class TailBench implements Callable<Integer> {
           loop.run(Duration.ofSeconds(warmUpSeconds), Duration.ofSeconds(seconds));
       System.out.printf(
           Locale.ROOT,
-          "%11d %,12.0f %,12.0f %9.2f %9.2f %9.2f  %s%n",
+          "%11d %,12.0f %9.2f %9.2f %9.2f  %s%n",
           count,
           result.sentPerSecond(),
-          result.deliveredPerSecond(),
           result.latencyMillis(50),
           result.latencyMillis(99),
           result.latencyMillis(100),

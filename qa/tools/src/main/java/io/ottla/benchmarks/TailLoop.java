@@ -69,8 +69,7 @@ final class TailLoop {
    *
    * @param error describes error responses or undelivered events; empty if there were none
    */
-  record TailResult(
-      double sentPerSecond, double deliveredPerSecond, Histogram latencyNanos, String error) {
+  record TailResult(double sentPerSecond, Histogram latencyNanos, String error) {
     double latencyMillis(double percentile) {
       return latencyNanos.getValueAtPercentile(percentile) / 1e6;
     }
@@ -93,8 +92,7 @@ final class TailLoop {
       publish(selector, startNanos);
       double seconds = (System.nanoTime() - startNanos) / 1e9;
       drain(selector);
-      double deliveredPerSecond = latencyNanos.getTotalCount() / (duration.toNanos() / 1e9);
-      return new TailResult(sentEvents / seconds, deliveredPerSecond, latencyNanos, verifyCounts());
+      return new TailResult(sentEvents / seconds, latencyNanos, verifyCounts());
     } finally {
       for (Subscriber subscriber : subscribers) {
         subscriber.close();
