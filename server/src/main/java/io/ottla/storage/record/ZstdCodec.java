@@ -10,13 +10,13 @@ import java.nio.ByteBuffer;
 /**
  * The Zstandard codec (RFC 8878). Frames are decompressed in a single call directly into the target
  * array, so no memory is allocated for the window size that a frame declares. Only output that must
- * be drained is streamed.
+ * be drained, or that exceeds a window, is streamed.
  */
 enum ZstdCodec implements Codec {
   INSTANCE;
 
   private static final int LEVEL = 3;
-  private static final int CHUNK_BYTES = 64 * 1024;
+  private static final int CHUNK_BYTES = 16 * 1024;
 
   /**
    * The first bytes of a frame, a flag in its next byte, and a window descriptor (section 3.1.1).
@@ -69,8 +69,11 @@ enum ZstdCodec implements Codec {
         size = -e.getErrorCode();
       }
       if (!Zstd.isError(size)) {
-        target.setLength(target.length() + (int) size);
-        checkWindows(input);
+        if (size <= smallestWindow(input)) {
+          target.setLength(target.length() + (int) size);
+        } else {
+          stream(input, target); // only this decoder fails on a match from beyond the window
+        }
         return;
       }
       // The library also reports a lack of capacity for a block that exceeds its frame's window.
@@ -88,21 +91,27 @@ enum ZstdCodec implements Codec {
   }
 
   /**
-   * Rejects a valid frame with a window that a streaming decoder, as in Kafka's client, refuses.
+   * Returns a lower bound on the window sizes of valid frames, in bytes.
+   *
+   * @throws CorruptBatchException if a streaming decoder, as in Kafka's client, refuses a window
    */
-  private static void checkWindows(ByteBuffer frames) throws CorruptBatchException {
+  private static long smallestWindow(ByteBuffer frames) throws CorruptBatchException {
+    long smallest = Long.MAX_VALUE;
     int position = 0;
     while (position < frames.limit()) {
-      if (frames.getInt(position) == MAGIC
-          && (frames.get(position + 4) & SINGLE_SEGMENT) == 0
-          && Byte.toUnsignedInt(frames.get(position + 5)) > WINDOW_128_MIB) {
-        throw new CorruptBatchException("invalid zstd data: the window exceeds 128 MiB");
+      if (frames.getInt(position) == MAGIC && (frames.get(position + 4) & SINGLE_SEGMENT) == 0) {
+        int descriptor = Byte.toUnsignedInt(frames.get(position + 5));
+        if (descriptor > WINDOW_128_MIB) {
+          throw new CorruptBatchException("invalid zstd data: the window exceeds 128 MiB");
+        }
+        smallest = Math.min(smallest, 1024L << (descriptor >> 3));
       }
       position +=
           (int)
               Zstd.findFrameCompressedSize(
                   frames.array(), frames.arrayOffset() + position, frames.limit() - position);
     }
+    return smallest;
   }
 
   private static void stream(ByteBuffer input, GrowableBuffer target) throws CorruptBatchException {

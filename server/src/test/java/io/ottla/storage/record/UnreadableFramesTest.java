@@ -4,15 +4,20 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.github.luben.zstd.ZstdOutputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
+import java.util.Random;
 import net.jpountz.xxhash.XXHashFactory;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests the frames at which kcat or Kafka's Java consumer was seen to stop, each beside the nearest
- * one that they read. All contain the text "a".
+ * one that they read. The short ones contain the text "a".
  */
 class UnreadableFramesTest {
   private static final String DEFLATED = "0000000000ff4b040043beb7e801000000";
@@ -52,6 +57,29 @@ class UnreadableFramesTest {
   void zstd(String frames) throws Exception {
     assertReadable(Compression.ZSTD, "28b52ffd008809000061");
     assertRejected(Compression.ZSTD, frames, "window");
+  }
+
+  @Test
+  void zstdMatchFromBeyondTheWindow() throws Exception {
+    byte[] content = new byte[900_000];
+    new Random(1).nextBytes(content);
+    System.arraycopy(content, 0, content, 800_000, 100_000);
+    Codec codec = Codec.of(Compression.ZSTD);
+
+    assertThat(codec.decompress(zstdFrame(content, 17, 17), content.length))
+        .isEqualTo(ByteBuffer.wrap(content));
+    assertThatThrownBy(() -> codec.decompress(zstdFrame(content, 20, 17), content.length))
+        .isInstanceOf(CorruptBatchException.class);
+  }
+
+  /** The windows are given as binary logarithms of their sizes. */
+  private static ByteBuffer zstdFrame(byte[] content, int usedWindow, int declaredWindow)
+      throws IOException {
+    var frame = new ByteArrayOutputStream();
+    try (var zstd = new ZstdOutputStream(frame).setLong(usedWindow)) {
+      zstd.write(content);
+    }
+    return ByteBuffer.wrap(frame.toByteArray()).put(5, (byte) ((declaredWindow - 10) << 3));
   }
 
   private static String lz4Header(String descriptor) {
