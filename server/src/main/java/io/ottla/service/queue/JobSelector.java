@@ -63,8 +63,8 @@ public sealed interface JobSelector {
    * @param state a {@linkplain JobState#isTracked tracked} state
    * @param key selects the events that a read by this key finds; must not be modified
    * @param filter must match the event. One that fails on an event does not select it
-   * @param error text that the job's {@linkplain Job#lastError last error} contains, with or
-   *     without {@linkplain ErrorGroup#mask masking}
+   * @param error non-empty text that the job's {@linkplain Job#lastError last error} contains, with
+   *     or without {@linkplain ErrorGroup#mask masking}
    */
   record Matching(
       Optional<JobState> state,
@@ -82,8 +82,21 @@ public sealed interface JobSelector {
 
     boolean matchesError(String lastError) {
       return error.isEmpty()
-          || lastError.contains(error.get())
-          || ErrorGroup.mask(lastError).contains(error.get());
+          || contains(lastError, error.get())
+          || contains(ErrorGroup.mask(lastError), error.get());
+    }
+
+    /** A match cannot end within a number, so that "exit code 1" does not select exit code 137. */
+    private static boolean contains(String text, String part) {
+      for (int start = text.indexOf(part); start >= 0; start = text.indexOf(part, start + 1)) {
+        int end = start + part.length();
+        if (end == text.length()
+            || !Character.isDigit(text.charAt(end))
+            || !Character.isDigit(text.charAt(end - 1))) {
+          return true;
+        }
+      }
+      return false;
     }
 
     /** Returns whether a condition depends on the event, and not only on the queue's state. */
