@@ -101,6 +101,18 @@ class JobsAndWebhooksIT {
   }
 
   @Test
+  void textOfAKeyWithASchemaIdIsNotReportedAsCleared() throws IOException {
+    createQueue("avro-keyed", "--order key");
+    pipe("\0\0\0\0\1\6bob:1\n".repeat(2), "produce avro-keyed -k : --delay 24h");
+    awaitOutput("queue describe avro-keyed", "AAAAAAEGYm9i (base64) 1 avro-keyed 0 0");
+
+    assertThat(attempt("", "queue clear-key avro-keyed bob").err()).contains("schema id");
+    run("queue clear-key avro-keyed AAAAAAEGYm9i --base64");
+
+    assertThat(run("job list avro-keyed dead")).hasLineCount(3);
+  }
+
+  @Test
   void blockedKeyIsShownAndCleared() throws IOException {
     createQueue("keyed", "--order key --filter value>0");
     pipe("ada:1\nada:2\nada:0\n", "produce keyed -k : --delay 24h");

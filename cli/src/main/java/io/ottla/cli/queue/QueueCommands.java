@@ -1,7 +1,5 @@
 package io.ottla.cli.queue;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
@@ -184,9 +182,11 @@ public final class QueueCommands {
 
     @Override
     protected void run(OttlaAdmin admin) {
-      byte[] keyBytes = decodeKey();
+      byte[] keyBytes = base64 ? decodeKey() : null;
       confirm(confirmation, () -> "dead-letter the unfinished events of key " + key + "?");
-      ClearedKey result = admin.jobs(cluster.name()).clearKey(name, topic, keyBytes);
+      var jobs = admin.jobs(cluster.name());
+      ClearedKey result =
+          keyBytes == null ? jobs.clearKey(name, topic, key) : jobs.clearKey(name, topic, keyBytes);
       report("events dead-lettered so far: " + result.dead(), result.json());
       if (!result.complete()) {
         throw CommandFailure.failed("the key is not completely cleared; repeat the command later");
@@ -195,7 +195,7 @@ public final class QueueCommands {
 
     private byte[] decodeKey() {
       try {
-        return base64 ? Base64.getDecoder().decode(key) : key.getBytes(UTF_8);
+        return Base64.getDecoder().decode(key);
       } catch (IllegalArgumentException e) {
         throw CommandFailure.usage("invalid base64: " + key);
       }

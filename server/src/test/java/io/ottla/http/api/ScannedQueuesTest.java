@@ -99,12 +99,14 @@ class ScannedQueuesTest {
   @Test
   void textOfABlockedKeyWithASchemaIdIsRejectedInsteadOfClearingNothing() {
     createQueue("'order':'key'").ok(201);
-    String avroBob = "'key_base64':'AAAAA4QGYm9i'";
+    String avroBob = "'key_base64':'AAAAAAEGYm9i'";
     publish("{%1$s,'value':1},{%1$s,'value':2}".formatted(avroBob));
     awaitCounts("ready=1 blocked=1");
 
     send("POST", path + "/clear-key", "{'key':'bob'}").invalid("key");
 
+    assertThat(api.get(path).ok(200).at("/blocked_keys/0/key_base64").asString())
+        .isEqualTo("AAAAAAEGYm9i");
     assertThat(send("POST", path + "/clear-key", "{'key':'bo'}").ok(200).get("dead").asInt())
         .isZero();
     assertThat(send("POST", path + "/clear-key", "{" + avroBob + "}").ok(200).get("dead").asInt())
@@ -112,12 +114,16 @@ class ScannedQueuesTest {
   }
 
   @Test
-  void textKeyIsRejectedIfTheTopicHasAKeySchema() {
+  void textKeyMustBeABlockedKeyIfTheTopicHasAKeySchema() {
     createQueue("'order':'key'").ok(201);
+    publish("{'key':'old','value':1},{'key':'old','value':2}");
+    awaitCounts("ready=1 blocked=1");
     String subject = "/registry/c1/subjects/" + name + "-key/versions";
     send("POST", subject, "{'schemaType':'JSON','schema':'true'}").ok(200);
 
     send("POST", path + "/clear-key", "{'key':'bob'}").invalid("key");
+    assertThat(send("POST", path + "/clear-key", "{'key':'old'}").ok(200).get("dead").asInt())
+        .isEqualTo(2);
   }
 
   @Test

@@ -148,16 +148,30 @@ public final class Jobs {
    *
    * @param queue the queue name
    * @param topic one of the queue's topics; null for all
-   * @param key the key
+   * @param key the key. The server rejects text that may stand for a key with a schema
+   * @return the result
+   */
+  public ClearedKey clearKey(String queue, @Nullable String topic, String key) {
+    return clearKey(queue, topic, "key", key);
+  }
+
+  /**
+   * Like {@link #clearKey(String, String, String)}, for a key's stored bytes.
+   *
+   * @param queue the queue name
+   * @param topic one of the queue's topics; null for all
+   * @param key the key, including any schema id
    * @return the result
    */
   public ClearedKey clearKey(String queue, @Nullable String topic, byte[] key) {
+    return clearKey(queue, topic, "key_base64", Base64.getEncoder().encodeToString(key));
+  }
+
+  private ClearedKey clearKey(String queue, @Nullable String topic, String field, String key) {
     rejectDryRun("clearKey");
     return ClearedKey.of(
         client.send(
-            Request.post("queue", queue, "clear-key")
-                .field("topic", topic)
-                .field("key_base64", Base64.getEncoder().encodeToString(key))));
+            Request.post("queue", queue, "clear-key").field("topic", topic).field(field, key)));
   }
 
   /**

@@ -117,8 +117,8 @@ public record QueueDescription(
    * @param partition the partition number
    * @param offset the offset of the key's first unfinished event
    * @param blocked the number of events that wait for it
-   * @param key the key; null if it is not UTF-8, or the caller may not consume the topic
-   * @param keyBase64 a key that is not UTF-8, in base64; otherwise null
+   * @param key the key; null if it is not text, or the caller may not consume the topic
+   * @param keyBase64 a key that is not UTF-8 or starts with a zero byte, in base64; otherwise null
    */
   public record BlockedKey(
       String topic,

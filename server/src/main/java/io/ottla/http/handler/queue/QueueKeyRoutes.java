@@ -4,6 +4,7 @@ import static io.ottla.security.authorization.Action.MANAGE_QUEUE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.ottla.cluster.api.TextKeys;
 import io.ottla.content.filter.EventContent;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.routing.Request;
@@ -50,7 +51,8 @@ public final class QueueKeyRoutes {
     static BlockedKeyJson of(KeyBacklog backlog, Optional<byte[]> key) {
       Optional<String> text =
           key.map(bytes -> new String(bytes, UTF_8))
-              .filter(decoded -> Arrays.equals(decoded.getBytes(UTF_8), key.get()));
+              .filter(decoded -> Arrays.equals(decoded.getBytes(UTF_8), key.get()))
+              .filter(TextKeys::isPlain);
       return new BlockedKeyJson(
           backlog.partition().topic().name(),
           backlog.partition().key().partition(),
@@ -94,20 +96,28 @@ public final class QueueKeyRoutes {
       }
     }
     ByteBuffer key = fields.key().orElseThrow(() -> fields.missing("key"));
-    JobSelectors.validateTextKey(fields, queue);
-    if (fields.has("key") && isTextOfBlockedKey(queue, key)) {
-      throw fields.invalid(
-          "key", "is stored with a schema id: give the key as \"blocked_keys\" shows it");
+    if (fields.hasPlainTextKey()) {
+      validateTextKey(fields, queue, key);
     }
     ClearKeyResult cleared = ScannedQueues.clearKey(queue, key);
     return Reply.json(200, new ClearedKeyJson(cleared.deadLetters(), cleared.isComplete()));
   }
 
-  /** Finds keys of other subjects and registries, whose text would clear nothing either. */
-  private boolean isTextOfBlockedKey(ServedQueue queue, ByteBuffer text) {
-    return queue.awaitLeaders(ScannedQueues::largestBacklogs).stream()
-        .map(each -> services.queueReader().readKey(each.partition(), each.key().headOffset()))
-        .flatMap(Optional::stream)
-        .anyMatch(stored -> EventContent.possibleTexts(ByteBuffer.wrap(stored)).contains(text));
+  /** Rejects text that is not a blocked key, and may stand for a key with a schema id. */
+  private void validateTextKey(Fields fields, ServedQueue queue, ByteBuffer text) {
+    List<ByteBuffer> blocked =
+        queue.awaitLeaders(ScannedQueues::largestBacklogs).stream()
+            .map(each -> services.queueReader().readKey(each.partition(), each.key().headOffset()))
+            .flatMap(Optional::stream)
+            .map(ByteBuffer::wrap)
+            .toList();
+    if (blocked.contains(text)) {
+      return;
+    }
+    if (blocked.stream().anyMatch(key -> EventContent.possibleTexts(key).contains(text))) {
+      throw fields.invalid(
+          "key", "is stored with a schema id: give the key as \"blocked_keys\" shows it");
+    }
+    JobSelectors.validateTextKey(fields, queue);
   }
 }
