@@ -109,6 +109,8 @@ final class CommandTree {
     if (isRootHelp) {
       ExternalCommands.addTo(root);
       CommandsByTask.install(root);
+    } else if (isUnknownCommand(firstArgument)) {
+      ExternalCommands.addTo(root); // so that the error can suggest them
     }
     for (String name :
         COMMANDS.containsKey(firstArgument) ? Set.of(firstArgument) : COMMANDS.keySet()) {
@@ -125,6 +127,12 @@ final class CommandTree {
     root.setParameterExceptionHandler(errorReporter);
     addCommonHelp(root);
     return root;
+  }
+
+  private static boolean isUnknownCommand(String word) {
+    return word.matches("[^-].*")
+        && !COMMANDS.containsKey(word)
+        && ExternalCommands.MAIN_CLASSES.stream().noneMatch(entry -> entry.getKey().equals(word));
   }
 
   private static void listSubcommandsInSummary(CommandLine command) {

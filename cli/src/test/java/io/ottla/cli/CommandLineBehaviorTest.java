@@ -172,6 +172,8 @@ class CommandLineBehaviorTest {
         .startsWith("ottla: unknown option --partitoin; did you mean --partition?");
     assertThat(shell.run("topc", "list").err())
         .startsWith("ottla: unknown command \"topc\"; did you mean topic?");
+    assertThat(shell.run("server").err())
+        .startsWith("ottla: unknown command \"server\"; did you mean serve?");
     assertThat(shell.run("topic", "describe", "a", "b").err())
         .startsWith("ottla: unexpected argument \"b\"");
   }
