@@ -1,4 +1,4 @@
-# Ottla server settings, read at start-up.
+# Ottla server settings. The service reads /etc/ottla/ottla.yaml when it starts; `ottla serve` reads this file only with --config FILE.
 # `ottla config --config FILE` validates this file and prints the effective settings. `ottla serve --help` describes them.
 
 data_dir: /var/lib/ottla/data
