@@ -161,11 +161,13 @@ class BucketOutageTest {
             });
   }
 
+  /** Omits the third segment, which the offloader reads back as soon as a publish has closed it. */
   private long failedDownloads() {
     return bucket.requests().stream()
         .skip(requestsBeforeOutage)
         .filter(
             request -> request.operation() == Operation.GET && request.key().contains("/segment/"))
+        .filter(request -> !request.key().contains("00000000000000000002.log"))
         .count();
   }
 
